@@ -2,8 +2,7 @@
 /*
  * Starts and stops, over D-Bus, the systemd unit that runs while this node leads a volume
  * (org.freedesktop.systemd1(5)). A shell and systemctl(1) would take longer than the rest of a
- * handover. libsystemd is loaded only in the hook runner, and only under systemd, because the
- * daemon would lock the library in memory.
+ * handover.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -47,10 +46,10 @@ static bool disconnect_bus(void)
 static int has_dependent_units(const char *unit)
 {
 	char *path = NULL, **before = NULL;
-	int r = rf_bus.path_encode(RF_SYSTEMD_PATH "/unit", unit, &path), any = 0;
+	int r = sd_bus_path_encode(RF_SYSTEMD_PATH "/unit", unit, &path), any = 0;
 
 	if (r >= 0)
-		r = rf_bus.get_property_strv(system_bus, RF_SYSTEMD, path, RF_SYSTEMD ".Unit",
+		r = sd_bus_get_property_strv(system_bus, RF_SYSTEMD, path, RF_SYSTEMD ".Unit",
 					     "Before", NULL, &before);
 	for (char **name = before; name && *name; name++) {
 		any |= strcmp(*name, "shutdown.target") != 0;
@@ -67,9 +66,7 @@ static int has_dependent_units(const char *unit)
  */
 static int call_manager(const char *method, const char *unit)
 {
-	int r = rf_bus.call_method(system_bus, RF_SYSTEMD, RF_SYSTEMD_PATH,
-				   RF_SYSTEMD ".Manager", method, NULL, NULL, "ss", unit,
-				   "replace");
+	int r = rf_bus_call_manager(system_bus, method, NULL, "ss", unit, "replace");
 
 	return r < 0 ? r : 0;
 }

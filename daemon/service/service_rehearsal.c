@@ -153,15 +153,15 @@ static bool rehearse_commands(struct rehearsed_unit *u, const char *property, bo
 	const uid_t user = getuid();
 	bool has_passed = true;
 
-	while (has_passed && m && rf_bus.message_enter_container(m, 'r', NULL) > 0) {
+	while (has_passed && m && sd_bus_message_enter_container(m, 'r', NULL) > 0) {
 		char **argv = NULL, **flags = NULL;
 		const char *program = "";
 
-		rf_bus.message_read(m, "s", &program);
-		rf_bus.message_read_strv(m, &argv);
-		rf_bus.message_read_strv(m, &flags);
-		rf_bus.message_skip(m, "ttttuii");
-		rf_bus.message_exit_container(m);
+		sd_bus_message_read(m, "s", &program);
+		sd_bus_message_read_strv(m, &argv);
+		sd_bus_message_read_strv(m, &flags);
+		sd_bus_message_skip(m, "ttttuii");
+		sd_bus_message_exit_container(m);
 		if (rf_bus_list_has(flags, "privileged") || rf_bus_list_has(flags, "no-setuid"))
 			(void)!setreuid(geteuid(), -1);
 		if (is_daemon || !rf_bus_list_has(flags, "ignore-failure"))
@@ -172,7 +172,7 @@ static bool rehearse_commands(struct rehearsed_unit *u, const char *property, bo
 		rf_bus_free_list(argv);
 		rf_bus_free_list(flags);
 	}
-	rf_bus.message_unref(m);
+	sd_bus_message_unref(m);
 	return has_passed;
 }
 
@@ -235,16 +235,16 @@ static bool rehearse_sources(struct rehearsed_unit *u, const char *setting,
 		const char *path;
 
 		if (!strcmp(type, "a(sb)"))
-			rc = rf_bus.message_read(m, "(sb)", &path, &is_optional);
+			rc = sd_bus_message_read(m, "(sb)", &path, &is_optional);
 		else if (!strcmp(type, "a(ss)"))
-			rc = rf_bus.message_read(m, "(ss)", NULL, &path);
+			rc = sd_bus_message_read(m, "(ss)", NULL, &path);
 		else
-			rc = rf_bus.message_read(m, "(ssbt)", &path, NULL, &is_optional, NULL);
+			rc = sd_bus_message_read(m, "(ssbt)", &path, NULL, &is_optional, NULL);
 		if (rc <= 0)
 			break;
 		has_passed = is_optional || rehearse_path(u, setting, path, F_OK);
 	}
-	rf_bus.message_unref(m);
+	sd_bus_message_unref(m);
 	return has_passed;
 }
 
@@ -393,7 +393,7 @@ static bool rehearse_conditions(struct rehearsed_unit *u, const char *property)
 	const char *name, *path;
 
 	while (has_passed && m &&
-	       rf_bus.message_read(m, "(sbbsi)", &name, &is_trigger, &is_negated, &path, NULL) >
+	       sd_bus_message_read(m, "(sbbsi)", &name, &is_trigger, &is_negated, &path, NULL) >
 		       0) {
 		const bool is_met = evaluate_condition(u, name, path) != is_negated;
 
@@ -405,7 +405,7 @@ static bool rehearse_conditions(struct rehearsed_unit *u, const char *property)
 		has_trigger |= is_trigger;
 		is_triggered |= is_trigger && is_met;
 	}
-	rf_bus.message_unref(m);
+	sd_bus_message_unref(m);
 	return has_passed && is_triggered == has_trigger;
 }
 
@@ -455,18 +455,18 @@ static bool rehearse_socket(struct rehearsed_unit *u)
 	char name[PATH_MAX];
 	id_t id;
 
-	while (has_passed && m && rf_bus.message_enter_container(m, 'r', NULL) > 0) {
+	while (has_passed && m && sd_bus_message_enter_container(m, 'r', NULL) > 0) {
 		const char *program = "";
 		int is_optional = 0;
 
-		rf_bus.message_read(m, "s", &program);
-		rf_bus.message_skip(m, "as");
-		rf_bus.message_read(m, "b", &is_optional);
-		rf_bus.message_skip(m, "ttttuii");
-		rf_bus.message_exit_container(m);
+		sd_bus_message_read(m, "s", &program);
+		sd_bus_message_skip(m, "as");
+		sd_bus_message_read(m, "b", &is_optional);
+		sd_bus_message_skip(m, "ttttuii");
+		sd_bus_message_exit_container(m);
 		has_passed = is_optional || rehearse_program(u, program);
 	}
-	rf_bus.message_unref(m);
+	sd_bus_message_unref(m);
 	return has_passed &&
 	       look_up_id(u->r, false, rf_bus_get_text(&u->object, "Socket.SocketUser", name),
 			  &id) &&

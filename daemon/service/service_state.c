@@ -96,13 +96,13 @@ static bool has_processes(struct rf_bus_object *o)
 	sd_bus_message *reply = NULL;
 	bool has_any = false;
 
-	if (rf_bus.call_method(o->bus, RF_SYSTEMD, o->path, RF_SYSTEMD ".Service",
+	if (sd_bus_call_method(o->bus, RF_SYSTEMD, o->path, RF_SYSTEMD ".Service",
 			       "GetProcesses", NULL, &reply, "") >= 0 &&
-	    rf_bus.message_enter_container(reply, 'a', "(sus)") > 0)
-		has_any = !rf_bus.message_at_end(reply, false);
+	    sd_bus_message_enter_container(reply, 'a', "(sus)") > 0)
+		has_any = !sd_bus_message_at_end(reply, false);
 	else
 		o->has_failed = true;
-	rf_bus.message_unref(reply);
+	sd_bus_message_unref(reply);
 	return has_any;
 }
 
@@ -281,8 +281,7 @@ void rf_service_restore_addresses(sd_bus *bus, const struct service *s)
 
 	/* A reload never starts a unit, and the mode "fail" never replaces a pending stop. */
 	snprintf(unit, sizeof(unit), "ringfence-%s-announce.service", s->name);
-	rf_bus.call_method(bus, RF_SYSTEMD, RF_SYSTEMD_PATH, RF_SYSTEMD ".Manager",
-			   "ReloadUnit", NULL, NULL, "ss", unit, "fail");
+	rf_bus_call_manager(bus, "ReloadUnit", NULL, "ss", unit, "fail");
 }
 
 enum rf_service_state rf_service_query(sd_bus *bus, const struct service *s,

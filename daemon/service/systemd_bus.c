@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Connects to systemd over D-Bus. See systemd_bus.h. */
 #include <ctype.h>
-#include <dlfcn.h>
 #include <errno.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,29 +11,13 @@
 #include "daemon/lib/sys/clock.h"
 #include "systemd_bus.h"
 
-struct rf_bus_functions rf_bus;
-
-#define RESOLVE(name) is_loaded &= (rf_bus.name = dlsym(library, "sd_bus_" #name)) != NULL;
-
-static bool load_libsystemd(void)
-{
-	static bool is_loaded;
-	void *library = is_loaded ? NULL : dlopen("libsystemd.so.0", RTLD_NOW);
-
-	if (library) {
-		is_loaded = true;
-		RF_BUS_FUNCTIONS(RESOLVE)
-	}
-	return is_loaded;
-}
-
 static bool open_bus(sd_bus **bus, enum rf_bus_route route)
 {
 	if (route == RF_BUS_SYSTEM || geteuid())
-		return rf_bus.open_system(bus) >= 0;
-	return rf_bus.new(bus) >= 0 &&
-	       rf_bus.set_address(*bus, "unix:path=" RF_SYSTEMD_SOCKET) >= 0 &&
-	       rf_bus.start(*bus) >= 0;
+		return sd_bus_open_system(bus) >= 0;
+	return sd_bus_new(bus) >= 0 &&
+	       sd_bus_set_address(*bus, "unix:path=" RF_SYSTEMD_SOCKET) >= 0 &&
+	       sd_bus_start(*bus) >= 0;
 }
 
 bool rf_bus_connect(sd_bus **bus, enum rf_bus_route route, uint32_t timeout_ms)
@@ -41,15 +25,15 @@ bool rf_bus_connect(sd_bus **bus, enum rf_bus_route route, uint32_t timeout_ms)
 	long long until_ms = rf_boot_ms() + timeout_ms, now;
 	int r;
 
-	if (!*bus && (!load_libsystemd() || !open_bus(bus, route) ||
-		      rf_bus.set_method_call_timeout(*bus, timeout_ms * 1000ull) < 0))
+	if (!*bus && (!open_bus(bus, route) ||
+		      sd_bus_set_method_call_timeout(*bus, timeout_ms * 1000ull) < 0))
 		return false;
 	/* Complete the handshake here, because a method call would wait for it without a
 	 * timeout. */
-	while ((r = rf_bus.process(*bus, NULL)) >= 0 && (now = rf_boot_ms()) < until_ms) {
-		if (!r && rf_bus.is_ready(*bus) > 0)
+	while ((r = sd_bus_process(*bus, NULL)) >= 0 && (now = rf_boot_ms()) < until_ms) {
+		if (!r && sd_bus_is_ready(*bus) > 0)
 			return true;
-		if (!r && rf_bus.wait(*bus, (uint64_t)(until_ms - now) * 1000) < 0)
+		if (!r && sd_bus_wait(*bus, (uint64_t)(until_ms - now) * 1000) < 0)
 			break;
 	}
 	return false;
@@ -57,8 +41,20 @@ bool rf_bus_connect(sd_bus **bus, enum rf_bus_route route, uint32_t timeout_ms)
 
 void rf_bus_close(sd_bus **bus)
 {
-	if (*bus)
-		*bus = rf_bus.close_unref(*bus);
+	*bus = sd_bus_close_unref(*bus);
+}
+
+int rf_bus_call_manager(sd_bus *bus, const char *method, sd_bus_message **reply,
+			const char *types, ...)
+{
+	va_list ap;
+	int r;
+
+	va_start(ap, types);
+	r = sd_bus_call_methodv(bus, RF_SYSTEMD, RF_SYSTEMD_PATH, RF_SYSTEMD ".Manager", method,
+				NULL, reply, types, ap);
+	va_end(ap);
+	return r;
 }
 
 char *rf_bus_escape_instance(char *escaped, const char *name)
@@ -79,24 +75,24 @@ int rf_bus_list_units(sd_bus *bus, char **names, bool are_patterns, rf_bus_unit_
 {
 	sd_bus_message *call = NULL, *reply = NULL;
 	struct rf_bus_unit u;
-	int r = rf_bus.message_new_method_call(
+	int r = sd_bus_message_new_method_call(
 		bus, &call, RF_SYSTEMD, RF_SYSTEMD_PATH, RF_SYSTEMD ".Manager",
 		are_patterns ? "ListUnitsByPatterns" : "ListUnitsByNames");
 
 	if (r >= 0 && are_patterns)
-		r = rf_bus.message_append_strv(call, NULL); /* Do not filter by state. */
+		r = sd_bus_message_append_strv(call, NULL); /* Do not filter by state. */
 	if (r >= 0)
-		r = rf_bus.message_append_strv(call, names);
+		r = sd_bus_message_append_strv(call, names);
 	if (r >= 0)
-		r = rf_bus.call(bus, call, 0, NULL, &reply);
+		r = sd_bus_call(bus, call, 0, NULL, &reply);
 	if (r >= 0)
-		r = rf_bus.message_enter_container(reply, 'a', "(ssssssouso)");
-	while (r >= 0 && (r = rf_bus.message_read(reply, "(ssssssouso)", &u.name, NULL, &u.load,
+		r = sd_bus_message_enter_container(reply, 'a', "(ssssssouso)");
+	while (r >= 0 && (r = sd_bus_message_read(reply, "(ssssssouso)", &u.name, NULL, &u.load,
 						  &u.active, &u.sub, NULL, &u.path, &u.job_id,
 						  &u.job, NULL)) > 0)
 		visit(&u, ctx);
-	rf_bus.message_unref(call);
-	rf_bus.message_unref(reply);
+	sd_bus_message_unref(call);
+	sd_bus_message_unref(reply);
 	return r;
 }
 
@@ -112,7 +108,7 @@ static sd_bus_message *get_bus_property(struct rf_bus_object *o, const char *nam
 	if (o->has_failed)
 		return NULL;
 	snprintf(interface, sizeof(interface), RF_SYSTEMD ".%.*s", (int)(dot - name), name);
-	r = rf_bus.get_property(o->bus, RF_SYSTEMD, o->path, interface, dot + 1, NULL, &reply,
+	r = sd_bus_get_property(o->bus, RF_SYSTEMD, o->path, interface, dot + 1, NULL, &reply,
 				type);
 	/* sd-bus maps the error UnknownProperty to EBADR (bus-error.c). */
 	o->has_failed = r < 0 && r != -EBADR;
@@ -127,8 +123,8 @@ uint64_t rf_bus_get_number(struct rf_bus_object *o, const char *name, char type)
 	uint32_t narrow = 0;
 
 	if (reply)
-		rf_bus.message_read(reply, signature, type == 't' ? (void *)&wide : &narrow);
-	rf_bus.message_unref(reply);
+		sd_bus_message_read(reply, signature, type == 't' ? (void *)&wide : &narrow);
+	sd_bus_message_unref(reply);
 	return wide | narrow;
 }
 
@@ -138,9 +134,9 @@ char *rf_bus_get_text(struct rf_bus_object *o, const char *name, char text[PATH_
 	const char *value = "";
 
 	if (reply)
-		rf_bus.message_read(reply, "s", &value);
+		sd_bus_message_read(reply, "s", &value);
 	snprintf(text, PATH_MAX, "%s", value);
-	rf_bus.message_unref(reply);
+	sd_bus_message_unref(reply);
 	return text;
 }
 
@@ -149,16 +145,16 @@ sd_bus_message *rf_bus_get_array(struct rf_bus_object *o, const char *name, cons
 	sd_bus_message *reply = get_bus_property(o, name, type);
 
 	if (reply)
-		rf_bus.message_enter_container(reply, 'a', type + 1);
+		sd_bus_message_enter_container(reply, 'a', type + 1);
 	return reply;
 }
 
 bool rf_bus_has_items(struct rf_bus_object *o, const char *name, const char *type)
 {
 	sd_bus_message *reply = rf_bus_get_array(o, name, type);
-	const bool has_items = reply && !rf_bus.message_at_end(reply, false);
+	const bool has_items = reply && !sd_bus_message_at_end(reply, false);
 
-	rf_bus.message_unref(reply);
+	sd_bus_message_unref(reply);
 	return has_items;
 }
 
@@ -167,9 +163,9 @@ char **rf_bus_get_list(struct rf_bus_object *o, const char *name)
 	sd_bus_message *reply = get_bus_property(o, name, "as");
 	char **list = NULL;
 
-	if (reply && rf_bus.message_read_strv(reply, &list) < 0)
+	if (reply && sd_bus_message_read_strv(reply, &list) < 0)
 		o->has_failed = true;
-	rf_bus.message_unref(reply);
+	sd_bus_message_unref(reply);
 	return list;
 }
 
@@ -179,10 +175,10 @@ bool rf_bus_is_umbrella(struct rf_bus_object *o)
 	const char *program = "true";
 	bool is_umbrella;
 
-	if (reply && rf_bus.message_enter_container(reply, 'r', NULL) > 0)
-		rf_bus.message_read(reply, "s", &program);
+	if (reply && sd_bus_message_enter_container(reply, 'r', NULL) > 0)
+		sd_bus_message_read(reply, "s", &program);
 	is_umbrella = !strcmp(basename(program), "true") || !strcmp(basename(program), "echo");
-	rf_bus.message_unref(reply);
+	sd_bus_message_unref(reply);
 	return is_umbrella;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Connects to systemd over D-Bus (org.freedesktop.systemd1(5)). libsystemd is loaded at the
- * first use, so that the daemon's main process does not lock the library in memory.
+ * Queries and calls systemd over D-Bus (org.freedesktop.systemd1(5)). The calls block, so the
+ * daemon's event loop must not use them.
  */
 #ifndef RF_DAEMON_SERVICE_SYSTEMD_BUS_H
 #define RF_DAEMON_SERVICE_SYSTEMD_BUS_H
@@ -14,37 +14,6 @@
 #define RF_SYSTEMD "org.freedesktop.systemd1"
 #define RF_SYSTEMD_SOCKET "/run/systemd/private"
 #define RF_SYSTEMD_PATH "/org/freedesktop/systemd1"
-
-#define RF_BUS_FUNCTIONS(F)        \
-	F(new)                     \
-	F(set_address)             \
-	F(start)                   \
-	F(open_system)             \
-	F(set_method_call_timeout) \
-	F(is_ready)                \
-	F(process)                 \
-	F(wait)                    \
-	F(path_encode)             \
-	F(get_property_strv)       \
-	F(get_property_string)     \
-	F(get_property_trivial)    \
-	F(get_property)            \
-	F(message_at_end)          \
-	F(message_exit_container)  \
-	F(message_read_strv)       \
-	F(message_skip)            \
-	F(call)                    \
-	F(call_method)             \
-	F(message_new_method_call) \
-	F(message_append_strv)     \
-	F(message_enter_container) F(message_read) F(message_unref) F(close_unref)
-#define RF_BUS_POINTER(name) typeof(sd_bus_##name) *name;
-
-/* Holds the functions of sd-bus(3), which are valid after rf_bus_connect() has succeeded. */
-struct rf_bus_functions {
-	RF_BUS_FUNCTIONS(RF_BUS_POINTER)
-};
-extern struct rf_bus_functions rf_bus;
 
 enum rf_bus_route {
 	RF_BUS_SYSTEM,
@@ -70,6 +39,12 @@ typedef void rf_bus_unit_fn(const struct rf_bus_unit *unit, void *ctx);
  */
 bool rf_bus_connect(sd_bus **bus, enum rf_bus_route route, uint32_t timeout_ms);
 void rf_bus_close(sd_bus **bus);
+/*
+ * Calls a method of the manager, and returns a negative errno value after a failure. `reply`
+ * may be NULL. The remaining arguments are those of sd_bus_message_append(3).
+ */
+int rf_bus_call_manager(sd_bus *bus, const char *method, sd_bus_message **reply,
+			const char *types, ...);
 /*
  * Escapes a name without a slash as in "String Escaping for Inclusion in Unit Names" of
  * systemd.unit(5). Returns `escaped`, which needs four bytes for each byte of the name.

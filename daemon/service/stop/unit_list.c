@@ -48,7 +48,7 @@ static bool add_bound_unit(struct rf_unit_list *l, const char *name)
 	u += l->count;
 	*u = (struct rf_bound_unit){.kind = classify_unit(name)};
 	snprintf(u->name, sizeof(u->name), "%s", name);
-	if (rf_bus.path_encode(RF_SYSTEMD_PATH "/unit", name, &u->path) < 0)
+	if (sd_bus_path_encode(RF_SYSTEMD_PATH "/unit", name, &u->path) < 0)
 		return false;
 	l->count++;
 	return true;
@@ -114,7 +114,7 @@ static void add_services_after_unit(struct mount_user_search *q, const char *pat
 			o.has_failed |= !add_bound_unit(q->list, *user);
 		/* A bind mount or a mounted image is ordered after the mount of its source. */
 		if (fnmatch("*.mount", *user, 0) || depth == MOUNT_DEPTH_MAX ||
-		    rf_bus.path_encode(RF_SYSTEMD_PATH "/unit", *user, &upper) < 0)
+		    sd_bus_path_encode(RF_SYSTEMD_PATH "/unit", *user, &upper) < 0)
 			continue;
 		add_services_after_unit(q, upper, depth + 1);
 		free(upper);
@@ -137,7 +137,7 @@ static void add_services_after_mount(struct mount_user_search *q, const char *di
 	}
 	strcat(name, ".mount");
 	if (strlen(name) >= UNIT_NAME_BYTES ||
-	    rf_bus.path_encode(RF_SYSTEMD_PATH "/unit", name, &path) < 0)
+	    sd_bus_path_encode(RF_SYSTEMD_PATH "/unit", name, &path) < 0)
 		return;
 	o.path = path;
 	await_mount_unit(&o, directory);

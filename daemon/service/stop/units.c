@@ -62,13 +62,11 @@ bool rf_units_include_caller(const char *volume)
 	const char *path;
 
 	if (rf_bus_connect(&bus, geteuid() ? RF_BUS_SYSTEM : RF_BUS_DIRECT, CALL_TIMEOUT_MS) &&
-	    rf_bus.call_method(bus, RF_SYSTEMD, RF_SYSTEMD_PATH, RF_SYSTEMD ".Manager",
-			       "GetUnitByPID", NULL, &reply, "u", (uint32_t)getpid()) >= 0 &&
-	    rf_bus.message_read(reply, "o", &path) > 0 && rf_unit_list_load(&list, bus, volume))
+	    rf_bus_call_manager(bus, "GetUnitByPID", &reply, "u", (uint32_t)getpid()) >= 0 &&
+	    sd_bus_message_read(reply, "o", &path) > 0 && rf_unit_list_load(&list, bus, volume))
 		rf_each_unit (&list, u)
 			is_included |= u->kind == RF_UNIT_PROGRAM && !strcmp(u->path, path);
-	if (reply)
-		rf_bus.message_unref(reply);
+	sd_bus_message_unref(reply);
 	rf_unit_list_free(&list);
 	rf_bus_close(&bus);
 	return is_included;
@@ -87,10 +85,6 @@ static void record_defect(const struct unit_step *s, const char *unit, const cha
 		text[used] = 0;
 }
 
-#define CALL_MANAGER(s, method, ...)                                                     \
-	rf_bus.call_method((s)->bus, RF_SYSTEMD, RF_SYSTEMD_PATH, RF_SYSTEMD ".Manager", \
-			   method, NULL, NULL, __VA_ARGS__)
-
 /*
  * Requests the stop of a unit, after that of all units that are ordered after it. systemd
  * orders only the jobs that are queued, and would start an earlier request at once. No later
@@ -104,7 +98,7 @@ static void request_unit_stop(struct unit_step *s, struct rf_bound_unit *u)
 	rf_each_unit (&s->list, later)
 		if (rf_bus_list_has(later->after, u->name))
 			request_unit_stop(s, later);
-	CALL_MANAGER(s, "StopUnit", "ss", u->name, "replace-irreversibly");
+	rf_bus_call_manager(s->bus, "StopUnit", NULL, "ss", u->name, "replace-irreversibly");
 }
 
 /* Stops each unit that runs, also if it was started again. Returns false without a reply. */
@@ -137,7 +131,7 @@ static void await_unit_change(struct unit_step *s)
 	if (s->stop->on_wait)
 		s->stop->on_wait(s->stop->ctx, awaited);
 	if (s->bus)
-		rf_bus.wait(s->bus, QUERY_MAX_MS * 1000);
+		sd_bus_wait(s->bus, QUERY_MAX_MS * 1000);
 	poll(NULL, 0, s->bus ? QUERY_MIN_MS : (int)QUERY_MAX_MS);
 }
 
@@ -193,7 +187,7 @@ static void finish_unit_step(struct unit_step *s)
 		if (defect)
 			record_defect(s, u->name, defect);
 		if (s->bus && u->kind == s->kind && u->has_failed)
-			CALL_MANAGER(s, "ResetFailedUnit", "s", u->name);
+			rf_bus_call_manager(s->bus, "ResetFailedUnit", NULL, "s", u->name);
 	}
 	rf_bus_close(&s->bus);
 	rf_unit_list_free(&s->list);
@@ -217,7 +211,8 @@ static void kill_programs(struct unit_step *s)
 	record_defect(s, s->running->name, "it did not stop in time and was killed");
 	rf_each_unit (&s->list, u)
 		if (u->kind == RF_UNIT_PROGRAM && u->is_running)
-			CALL_MANAGER(s, "KillUnit", "ssi", u->name, "all", SIGKILL);
+			rf_bus_call_manager(s->bus, "KillUnit", NULL, "ssi", u->name, "all",
+					    SIGKILL);
 }
 
 /*
@@ -258,7 +253,8 @@ static void bypass_abandoned_programs(struct unit_step *s)
 		return;
 	rf_each_unit (&s->list, u)
 		if (u->kind == s->kind && u->is_running && !has_running_successor(s, u))
-			CALL_MANAGER(s, "StopUnit", "ss", u->name, "ignore-dependencies");
+			rf_bus_call_manager(s->bus, "StopUnit", NULL, "ss", u->name,
+					    "ignore-dependencies");
 }
 
 void rf_units_stop_programs(struct rf_unit_stop *stop)
@@ -302,7 +298,7 @@ static void cancel_stop_jobs(struct unit_step *s)
 	for (int of_services = 0; of_services < 2; of_services++)
 		rf_each_unit (&s->list, u)
 			if (u->is_stopping && of_services == !!strstr(u->name, ".service"))
-				CALL_MANAGER(s, "CancelJob", "u", u->job_id);
+				rf_bus_call_manager(s->bus, "CancelJob", NULL, "u", u->job_id);
 }
 
 void rf_units_undo_stop(const char *volume)
@@ -315,7 +311,8 @@ void rf_units_undo_stop(const char *volume)
 		/* A start reaches no unit behind a target that has remained active. */
 		rf_each_unit (&s.list, u)
 			if (u->is_running && strstr(u->name, ".target"))
-				CALL_MANAGER(&s, "StartUnit", "ss", u->name, "replace");
+				rf_bus_call_manager(s.bus, "StartUnit", NULL, "ss", u->name,
+						    "replace");
 	}
 	rf_bus_close(&s.bus);
 	rf_unit_list_free(&s.list);

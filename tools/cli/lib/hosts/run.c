@@ -287,10 +287,9 @@ void process_enter_own_scope(void)
 
 	snprintf(unit, sizeof(unit), "ringfence-operation-%d.scope", (int)getpid());
 	if (rf_bus_connect(&bus, RF_BUS_DIRECT, SCOPE_MS) &&
-	    rf_bus.call_method(bus, RF_SYSTEMD, RF_SYSTEMD_PATH, RF_SYSTEMD ".Manager",
-			       "StartTransientUnit", NULL, NULL, "ssa(sv)a(sa(sv))", unit,
-			       "fail", 2, "PIDs", "au", 1, (uint32_t)getpid(), "CollectMode",
-			       "s", "inactive-or-failed", 0) >= 0)
+	    rf_bus_call_manager(bus, "StartTransientUnit", NULL, "ssa(sv)a(sa(sv))", unit,
+				"fail", 2, "PIDs", "au", 1, (uint32_t)getpid(), "CollectMode",
+				"s", "inactive-or-failed", 0) >= 0)
 		/* The call only queues a job. An earlier child would stay in the old unit. */
 		for (int ms = 0; ms < SCOPE_MS / 3 && !is_in_unit(unit); ms++)
 			tool_sleep_ms(1);
