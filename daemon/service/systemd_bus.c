@@ -13,7 +13,7 @@
 
 static bool open_bus(sd_bus **bus, enum rf_bus_route route)
 {
-	if (route == RF_BUS_SYSTEM || geteuid())
+	if (route == RF_BUS_SYSTEM || geteuid() || secure_getenv("DBUS_SYSTEM_BUS_ADDRESS"))
 		return sd_bus_open_system(bus) >= 0;
 	return sd_bus_new(bus) >= 0 &&
 	       sd_bus_set_address(*bus, "unix:path=" RF_SYSTEMD_SOCKET) >= 0 &&
@@ -169,15 +169,68 @@ char **rf_bus_get_list(struct rf_bus_object *o, const char *name)
 	return list;
 }
 
+static bool text_refers_to_directory(const char *text, const char *directory)
+{
+	for (const char *at = text; (at = strstr(at, directory)); at++)
+		if ((at == text || strchr("= ", at[-1])) && strchr("/ ", at[strlen(directory)]))
+			return true;
+	return false;
+}
+
+/* Searches the rest of the current container. Returns 1 if it is found, 0 if not, or -errno. */
+static int search_for_directory(sd_bus_message *m, const char *directory)
+{
+	const char *contents, *text;
+	char type;
+	int r;
+
+	while ((r = sd_bus_message_peek_type(m, &type, &contents)) > 0) {
+		if (contents) {
+			if ((r = sd_bus_message_enter_container(m, type, contents)) < 0 ||
+			    (r = search_for_directory(m, directory)))
+				return r;
+			r = sd_bus_message_exit_container(m);
+		} else if (type != SD_BUS_TYPE_STRING) {
+			r = sd_bus_message_read_basic(m, type, NULL);
+		} else if ((r = sd_bus_message_read_basic(m, type, &text)) > 0 &&
+			   text_refers_to_directory(text, directory)) {
+			return 1;
+		}
+		if (r < 0)
+			break;
+	}
+	return r;
+}
+
+bool rf_bus_refers_to_directory(struct rf_bus_object *o, const char *directory)
+{
+	sd_bus_message *reply = NULL;
+	/* An empty interface name selects all interfaces, as it does for `systemctl show`. */
+	int r = sd_bus_call_method(o->bus, RF_SYSTEMD, o->path,
+				   "org.freedesktop.DBus.Properties", "GetAll", NULL, &reply,
+				   "s", "");
+
+	if (r >= 0)
+		r = search_for_directory(reply, directory);
+	o->has_failed |= r < 0;
+	sd_bus_message_unref(reply);
+	return r > 0;
+}
+
 bool rf_bus_is_umbrella(struct rf_bus_object *o)
 {
 	sd_bus_message *reply = rf_bus_get_array(o, "Service.ExecStart", "a(sasbttttuii)");
-	const char *program = "true";
-	bool is_umbrella;
+	bool is_umbrella = true;
 
-	if (reply && sd_bus_message_enter_container(reply, 'r', NULL) > 0)
+	while (is_umbrella && reply && sd_bus_message_enter_container(reply, 'r', NULL) > 0) {
+		const char *program = "";
+
 		sd_bus_message_read(reply, "s", &program);
-	is_umbrella = !strcmp(basename(program), "true") || !strcmp(basename(program), "echo");
+		is_umbrella = !strcmp(basename(program), "true") ||
+			      !strcmp(basename(program), "echo");
+		sd_bus_message_skip(reply, "asbttttuii");
+		sd_bus_message_exit_container(reply);
+	}
 	sd_bus_message_unref(reply);
 	return is_umbrella;
 }

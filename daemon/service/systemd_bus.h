@@ -20,7 +20,8 @@ enum rf_bus_route {
 	/*
 	 * Selects the socket that systemctl(1) uses as root. It works without a D-Bus broker,
 	 * and so during a shutdown. systemd sends all its signals to such a connection, so do
-	 * not keep it open.
+	 * not keep it open. The system bus is used instead if the caller is not root, or if
+	 * DBUS_SYSTEM_BUS_ADDRESS selects a bus (sd_bus_open_system(3)).
 	 */
 	RF_BUS_DIRECT,
 };
@@ -80,6 +81,11 @@ sd_bus_message *rf_bus_get_array(struct rf_bus_object *o, const char *name, cons
 bool rf_bus_has_items(struct rf_bus_object *o, const char *name, const char *type);
 /* Returns a NULL-terminated list for rf_bus_free_list(). An empty list may be NULL. */
 char **rf_bus_get_list(struct rf_bus_object *o, const char *name);
+/*
+ * Returns true if any property contains `directory` or a path below it, as a word or after an
+ * equals sign.
+ */
+bool rf_bus_refers_to_directory(struct rf_bus_object *o, const char *directory);
 /*
  * Returns true for a service that does no work itself, such as postgresql.service. The members
  * of other units can be optional, as rpc-svcgssd.service is for nfs-server.service.

@@ -129,7 +129,10 @@ erase_cluster
 touch "$LAB/a/etc/start-fails"
 expect_exit 69 on a ringfence "${unenforced[@]}" --yes
 expect_output "journalctl"
-rm "$LAB/a/etc/start-fails"
+mv "$LAB/a/etc/"{start-fails,queries-fail}
+expect_exit 69 on a ringfence "${unenforced[@]}" --yes
+expect_output "ringfenced.service: Failed to query"
+rm "$LAB/a/etc/queries-fail"
 expect_json '.changes == ["start"] and .role == "leader" and .next == "ringfence join a"' on a ringfence "${unenforced[@]}"
 
 # ---- the finished host ----

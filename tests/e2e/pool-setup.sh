@@ -88,11 +88,14 @@ if command -v lvm >/dev/null; then
 	doctor_reports "FAIL +lvm +guests.*$LAB_DEV, which is not in that pool"
 fi
 mkdir "$LAB/newer"
-printf '#!/bin/sh\necho LD_LIBRARY_PATH=/usr/lib/ringfence/lvm\n' >"$LAB/newer/systemctl"
+say LD_LIBRARY_PATH=/usr/lib/ringfence/lvm >"$LAB/a/etc/unit-environment"
 printf '#!/bin/sh\necho "undefined symbol: sanlock_new" >&2; exit 127\n' >"$LAB/newer/lvmlockd"
 chmod +x "$LAB"/newer/*
 expect_exit 1 on a sh -c "PATH=$LAB/newer:\$PATH ringfence doctor"
 expect_output "FAIL +lvm +lvmlockd.*sanlock_new"
+touch "$LAB/a/etc/queries-fail"
+doctor_reports "SKIP +lvm +lvmlockd.*query of its unit failed"
+rm "$LAB/a/etc/"{queries-fail,unit-environment}
 
 # ---- remove ----
 for host in a b d; do

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # This fixture builds hosts on which ringfence is installed but not configured. Each host has its own
-# name, network, /etc, /run, /var/lib and /dev. ssh and systemctl are scripts that stay inside the lab.
+# name, network, /etc, /run, /var/lib and /dev. ssh, systemctl and systemd are scripts that stay inside the lab.
 #
 # The hosts see the same two LUNs under opposite multipath aliases, and their interfaces have different
 # names. The /etc of a host is $LAB/NAME/etc.
@@ -17,6 +17,7 @@ write_host_programs() {
 	cat >"$LAB/bin/on" <<END
 #!/bin/bash
 export PATH=$LAB/bin:$LAB_BIN:\$PATH HOST_DIR=$LAB/\$1
+export DBUS_SYSTEM_BUS_ADDRESS=unixexec:path=$(python3 -c 'import sys; print(sys.executable)'),argv1=$LAB_ROOT/tests/lib/fake-systemd
 exec nsenter --target "\$(cat "\$HOST_DIR/pid")" --mount --uts --net "\${@:2}"
 END
 	cat >"$LAB/bin/ssh" <<END
@@ -29,9 +30,7 @@ END
 	cat >"$LAB/bin/systemctl" <<'END'
 #!/bin/sh
 case $2 in
-is-enabled) [ -e /etc/enabled ] ;;
 enable) touch /etc/enabled ;;
-is-active) [ -e "$HOST_DIR/daemon.pid" ] ;;
 start | restart)
 	[ ! -e /etc/start-fails ] || exit 1
 	if [ "$2" = restart ]; then
@@ -39,7 +38,7 @@ start | restart)
 		kill -USR2 "$pid"
 		while [ -e "/proc/$pid/exe" ]; do sleep 0.01; done
 	fi
-	ringfenced >>"$HOST_DIR/daemon.log" 2>&1 &
+	env -u DBUS_SYSTEM_BUS_ADDRESS ringfenced >>"$HOST_DIR/daemon.log" 2>&1 &
 	echo $! >"$HOST_DIR/daemon.pid"
 	;;
 *) exit 1 ;;
@@ -93,7 +92,7 @@ stop_host_daemon() {
 
 # Build the hosts a and b, and set DATA and QUORUM to their LUNs and INIT to the command for a.
 unconfigured_begin() {
-	lab_needs jq nsenter "$@"
+	lab_needs jq nsenter python3 "$@"
 	disks_begin
 	lab_add_switch
 	write_host_programs

@@ -360,6 +360,34 @@ static int restart_services(const char *volume)
 		       ?: service_await_volume(volume, SERVICE_START_MS);
 }
 
+static void note_stop_job(const struct rf_bus_unit *unit, void *is_stopping)
+{
+	*(bool *)is_stopping |= !strcmp(unit->job, "stop");
+}
+
+/* A stop of such a target cuts off the devices even if a start cancels it. */
+static int await_leader_target_stops(void)
+{
+	for (const long long end_ms = rf_boot_ms() + HOST_STEP_MS; systemd_is_running();
+	     tool_sleep_ms(POLL_MS)) {
+		bool is_stopping = false, has_replied;
+		sd_bus *bus = NULL;
+
+		has_replied =
+			rf_bus_connect(&bus, RF_BUS_DIRECT, SYSTEMCTL_QUERY_S * 1000) &&
+			rf_bus_list_units(bus, (char *[]){"ringfence-leader@*.target", NULL},
+					  true, note_stop_job, &is_stopping) >= 0;
+		rf_bus_close(&bus);
+		if (has_replied && !is_stopping)
+			break;
+		if (rf_boot_ms() > end_ms)
+			return fail(RF_EXIT_TIMED_OUT,
+				    "Timed out while waiting for the services to stop. Run "
+				    "`systemctl list-jobs`.");
+	}
+	return 0;
+}
+
 /*
  * Starts the services of the volumes that this host still leads. It waits for one suspect
  * timeout first, because a takeover that has just begun would cut them off.
@@ -367,11 +395,8 @@ static int restart_services(const char *volume)
 static int run_recover_step(void)
 {
 	const long long start_ms = rf_boot_ms();
-	int rc = 0;
+	int rc = await_leader_target_stops();
 
-	/* A stop of this target cuts off the devices even if a start cancels it. */
-	host_run_step(hosts_local(), "wait for the stop",
-		      HOST_ARGV("sh", "-c", AWAIT_JOB("ringfence-leader@.* stop ")));
 	for_each_led_volume (v) {
 		struct rf_ctl_volume now = *v;
 

@@ -218,7 +218,8 @@ static int verify_volume_users(const struct host *to, const char *expected)
 	struct host_output users;
 	int rc = list_volume_users(to, &users);
 
-	while (!rc && unit_next_word(&expected, unit)) {
+	for (int length; !rc && sscanf(expected, "%255s%n", unit, &length) == 1;
+	     expected += length) {
 		snprintf(word, sizeof(word), " %s ", unit);
 		if (!strstr(users.text, word))
 			rc = fail(RF_EXIT_NO,

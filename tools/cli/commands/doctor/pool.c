@@ -11,7 +11,9 @@
 #include "tools/cli/lib/disk/pool_read.h"
 #include "tools/cli/lib/disk/worker.h"
 #include "tools/cli/lib/hosts/hosts.h"
+#include "tools/cli/lib/service/systemctl.h"
 
+#define LVMLOCKD_UNIT "lvmlockd.service"
 #define LVM_TIMEOUT_MS 8000u
 #define LVM_QUERY(...)                                         \
 	((struct host_command){.argv = HOST_ARGV(__VA_ARGS__), \
@@ -136,21 +138,51 @@ static void check_volume_groups(const struct rf_config *c, const struct rf_confi
 }
 
 /* Loads lvmlockd as its unit does. A later version may need a function that we lack. */
-static void check_lvmlockd_loads(void)
+static void load_lvmlockd(char *const *environment)
 {
-	static const char script[] = "e=$(systemctl show -P Environment lvmlockd 2>/dev/null); "
-				     "case $e in *ringfence*) ;; *) exit 0 ;; esac; "
-				     "command -v lvmlockd >/dev/null || exit 0; exec env $e "
-				     "LD_BIND_NOW=1 lvmlockd --version";
+	static const char *const test[] = {"LD_BIND_NOW=1", "sh", "-c",
+					   "! command -v lvmlockd || exec lvmlockd --version",
+					   NULL};
+	struct host_command command = LVM_QUERY(NULL);
 	struct host_output output;
+	const char **argv;
+	size_t count = 0;
 
-	if (host_run(hosts_local(), &LVM_QUERY("sh", "-c", script), &output))
+	while (environment[count])
+		count++;
+	argv = check_alloc(malloc((1 + count) * sizeof(*argv) + sizeof(test)));
+	argv[0] = "env";
+	memcpy(mempcpy(argv + 1, environment, count * sizeof(*argv)), test, sizeof(test));
+	command.argv = argv;
+	if (host_run(hosts_local(), &command, &output))
 		doctor_report(DOCTOR_FAIL, "lvm", "lvmlockd",
 			      "Upgrade ringfence-lvm, or install a version of LVM that "
 			      "ringfence-pools(7) lists.",
 			      "The program does not start with the library of ringfence: %.*s",
 			      (int)strcspn(output.errors, "\n"), output.errors);
 	host_output_free(&output);
+	free(argv);
+}
+
+static void check_lvmlockd_loads(void)
+{
+	struct rf_bus_object unit;
+	bool uses_ringfence = false;
+	char **environment;
+
+	if (!systemd_is_running())
+		return;
+	unit = systemd_open_unit(LVMLOCKD_UNIT);
+	environment = rf_bus_get_list(&unit, "Service.Environment");
+	for (char **setting = environment; setting && *setting; setting++)
+		uses_ringfence |= strstr(*setting, "ringfence") != NULL;
+	if (systemd_close_unit(&unit, LVMLOCKD_UNIT))
+		doctor_report(
+			DOCTOR_SKIP, "lvm", "lvmlockd", "Check that `systemctl status` works.",
+			"The program was not checked, because the query of its unit failed.");
+	else if (uses_ringfence)
+		load_lvmlockd(environment);
+	rf_bus_free_list(environment);
 }
 
 static void check_global_lock(void)

@@ -206,10 +206,7 @@ static int check_unit_can_change(struct file_change *c)
 	if (!service_file_unit(c->file, u.name) && !service_file_activator(c->file, u.name))
 		return 0;
 	if (!await_unit_job(&u))
-		return fail(RF_EXIT_UNREACHABLE,
-			    "%s: Failed to query the state of the unit. Check that `systemctl "
-			    "status` works.",
-			    u.name);
+		return systemd_fail_query(u.name);
 	if (c->action == FILE_ACTION_WRITE && !is_generated_unit(u.name) &&
 	    strcmp(u.load, "loaded"))
 		return fail(RF_EXIT_NO_SUCH,

@@ -94,15 +94,13 @@ static int check_mount_table(const struct service_spec *r, const char *path)
 
 static int survey_mount_point(struct service_spec *r, struct spec_mount *m, struct service *s)
 {
-	char word[UNIT_NAME_BYTES];
 	struct host_output output;
 	const int rc = run_data_script(HOST_ARGV("sh", "-s", "survey", m->directory), &output);
 
 	m->kib = strtoll(output.text, NULL, 10);
 	/* Files that the mount will hide do not belong to the service. */
-	for (const char *list = output.text;
-	     (r->copies || r->is_in_use) && unit_next_word(&list, word);)
-		if (!r->ids.count)
+	for (char *list = output.text, *word; (word = strsep(&list, " \n"));)
+		if ((r->copies || r->is_in_use) && !r->ids.count)
 			add_id_argument(s, word);
 	host_output_free(&output);
 	return rc;

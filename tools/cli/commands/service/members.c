@@ -42,89 +42,75 @@ static bool is_bound(const struct service *s, const char *unit)
 	return service_has_file(s, path);
 }
 
-/* Returns true for a unit that runs nothing itself, like Debian's postgresql.service. */
-static bool is_umbrella(const char *properties)
+static bool has_value(struct rf_bus_object *o, const char *property, const char *value)
 {
-	const char *start = unit_property(properties, "ExecStart");
+	char text[PATH_MAX];
 
-	return !strstr(start, "\nExecStart=") &&
-	       !fnmatch("{ path=?(/usr)?(/bin/)@(true|echo) *", start, FNM_EXTMATCH);
+	return !strcmp(rf_bus_get_text(o, property, text), value);
+}
+
+static bool has_relation(struct rf_bus_object *o, const char *property, const char *unit)
+{
+	char **list = rf_bus_get_list(o, property);
+	const bool has_unit = rf_bus_list_has(list, unit);
+
+	rf_bus_free_list(list);
+	return has_unit;
 }
 
 /* Decides whether a unit that the member `owner` pulls in or is activated by is a member too.
  */
-static bool belongs_to(const struct service_spec *r, const char *owner, const char *unit,
-		       const char *properties)
+static bool belongs_to(const struct service_spec *r, struct rf_bus_object *owner,
+		       const char *unit, struct rf_bus_object *o)
 {
 	if (is_activator_unit(unit))
-		return unit_property_has(properties, "WantedBy", NULL) ||
-		       unit_property_has(properties, "RequiredBy", NULL) ||
-		       unit_property_has(properties, "ActiveState", "active");
-	if (unit_property_has(owner, "ConsistsOf", unit) ||
-	    unit_property_has(owner, "BoundBy", unit))
+		return rf_bus_has_items(o, "Unit.WantedBy", "as") ||
+		       rf_bus_has_items(o, "Unit.RequiredBy", "as") ||
+		       has_value(o, "Unit.ActiveState", "active");
+	if (has_relation(owner, "Unit.ConsistsOf", unit) ||
+	    has_relation(owner, "Unit.BoundBy", unit))
 		return true;
 	for (unsigned i = 0; i < r->mounts.count; i++)
-		for (const char *at = properties; (at = strstr(at + 1, r->mount[i].directory));)
-			if (strchr("= ", at[-1]) &&
-			    strchr("/ \n", at[strlen(r->mount[i].directory)]))
-				return true;
-	return is_umbrella(owner) && !unit_property_has(owner, "ConsistsOf", NULL);
+		if (rf_bus_refers_to_directory(o, r->mount[i].directory))
+			return true;
+	return rf_bus_is_umbrella(owner) && !rf_bus_has_items(owner, "Unit.ConsistsOf", "as");
 }
 
-static int examine_related_unit(struct service_spec *r, const char *name, const char *owner,
-				const char *unit)
+static int examine_related_unit(struct service_spec *r, const char *name,
+				struct rf_bus_object *owner, const char *unit)
 {
-	char *properties = systemctl_read_properties(unit);
+	struct rf_bus_object o = systemd_open_unit(unit);
 	const bool is_activator = is_activator_unit(unit);
-	int rc = properties ? 0 : RF_EXIT_UNREACHABLE;
-
 	/* A service unit without default dependencies is a part of the early boot. */
-	if (!rc && unit_property_has(properties, "LoadState", "loaded") &&
-	    (is_activator || unit_property_has(properties, "DefaultDependencies", "yes"))) {
-		if (belongs_to(r, owner, unit, properties)) {
-			note("%s %s %s, so both units run only on the leader.", name,
-			     is_activator ? "is activated by" : "starts", unit);
-			rc = add_member(r, unit);
-		} else if (!is_activator) {
-			note("%s also starts %s, which does not move. If that unit uses the "
-			     "volume, add --unit %s.",
-			     name, unit, unit);
-		}
+	const bool can_move =
+		has_value(&o, "Unit.LoadState", "loaded") &&
+		(is_activator || rf_bus_get_number(&o, "Unit.DefaultDependencies", 'b'));
+	const bool moves = can_move && belongs_to(r, owner, unit, &o);
+	const int rc = systemd_close_unit(&o, unit);
+
+	if (rc || owner->has_failed || !can_move)
+		return rc;
+	if (moves) {
+		note("%s %s %s, so both units run only on the leader.", name,
+		     is_activator ? "is activated by" : "starts", unit);
+		return add_member(r, unit);
 	}
-	free(properties);
-	return rc;
+	if (!is_activator)
+		note("%s also starts %s, which does not move. If that unit uses the volume, "
+		     "add "
+		     "--unit %s.",
+		     name, unit, unit);
+	return 0;
 }
 
-static int examine_service_unit(struct service_spec *r, const char *name,
-				const char *properties, struct service *s)
+/* Checks an umbrella unit that starts no member. */
+static int examine_idle_unit(const char *name, const char *file)
 {
-	static const char *const relations[] = {"TriggeredBy", "Wants", "Requires", "BindsTo",
-						"Upholds"};
-	char word[UNIT_NAME_BYTES], template[PATH_MAX];
-	const char *list;
-	bool has_worker = false;
-	int rc = 0;
+	char template[PATH_MAX];
 
-	for (size_t i = 0; i < sizeof(relations) / sizeof(*relations); i++)
-		for (list = unit_property(properties, relations[i]);
-		     !rc && unit_next_word(&list, word);) {
-			if (!is_member(r, word) && !is_infrastructure_unit(word) &&
-			    (i ? !fnmatch("*.service", word, 0) : is_activator_unit(word)))
-				rc = examine_related_unit(r, name, properties, word);
-			has_worker |= i && is_member(r, word);
-		}
-	for (int is_group = 0; is_group <= 1; is_group++) {
-		list = unit_property(properties, is_group ? "Group" : "User");
-		if (unit_next_word(&list, word) &&
-		    !unit_property_has(properties, "DynamicUser", "yes"))
-			service_add_id(s, is_group, word);
-	}
-	list = unit_property(properties, "FragmentPath");
-	if (rc || has_worker || !is_umbrella(properties) || !unit_next_word(&list, word))
-		return rc;
-	snprintf(template, sizeof(template), "%.*s@", (int)(strlen(word) - strlen(".service")),
-		 word);
-	if (!access(strcat(template, ".service"), F_OK))
+	snprintf(template, sizeof(template), "%.*s@.service",
+		 (int)(strlen(file) - strlen(".service")), file);
+	if (!access(template, F_OK))
 		return fail(RF_EXIT_BAD_VALUE,
 			    "%s runs no program and starts no other unit. Specify an instance "
 			    "of %s with --unit.",
@@ -134,23 +120,70 @@ static int examine_service_unit(struct service_spec *r, const char *name,
 	return 0;
 }
 
+static int examine_service_unit(struct service_spec *r, const char *name,
+				struct rf_bus_object *o, struct service *s)
+{
+	static const char *const relations[] = {"Unit.TriggeredBy", "Unit.Wants",
+						"Unit.Requires", "Unit.BindsTo",
+						"Unit.Upholds"};
+	char text[PATH_MAX];
+	bool has_worker = false;
+	int rc = 0;
+
+	for (size_t i = 0; i < sizeof(relations) / sizeof(*relations); i++) {
+		char **list = rf_bus_get_list(o, relations[i]);
+
+		for (char **unit = list; !rc && unit && *unit; unit++) {
+			if (!is_member(r, *unit) && !is_infrastructure_unit(*unit) &&
+			    (i ? !fnmatch("*.service", *unit, 0) : is_activator_unit(*unit)))
+				rc = examine_related_unit(r, name, o, *unit);
+			has_worker |= i && is_member(r, *unit);
+		}
+		rf_bus_free_list(list);
+	}
+	for (int is_group = 0; is_group <= 1; is_group++)
+		if (!rf_bus_get_number(o, "Service.DynamicUser", 'b') &&
+		    *rf_bus_get_text(o, is_group ? "Service.Group" : "Service.User", text))
+			service_add_id(s, is_group, text);
+	if (rc || has_worker || !rf_bus_is_umbrella(o) ||
+	    !has_value(o, "Unit.LoadState", "loaded") ||
+	    !*rf_bus_get_text(o, "Unit.FragmentPath", text))
+		return rc;
+	return examine_idle_unit(name, text);
+}
+
+static int examine_activator_unit(const struct service_spec *r, unsigned i,
+				  struct rf_bus_object *o)
+{
+	char **services;
+	int rc = 0;
+
+	if (rf_bus_get_number(o, "Socket.Accept", 'b'))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--unit %s starts a unit for each connection, which is not "
+			    "supported. Specify a .service unit.",
+			    r->member[i]);
+	services = i < r->units.count ? rf_bus_get_list(o, "Unit.Triggers") : NULL;
+	if (services && *services && !is_member(r, *services))
+		rc = fail(RF_EXIT_BAD_VALUE, "%s only activates another unit. Add --unit %s.",
+			  r->member[i], *services);
+	rf_bus_free_list(services);
+	return rc;
+}
+
 /* Adds a unit of --unit under its primary name, unless an earlier release has bound its alias.
  */
 static int add_named_unit(struct service_spec *r, const struct service *installed,
 			  const char *unit)
 {
-	char name[UNIT_NAME_BYTES], *properties;
-	const char *id;
+	struct rf_bus_object o;
+	char id[PATH_MAX];
 
 	if (!systemd_is_running() || is_bound(installed, unit))
 		return add_member(r, unit);
-	properties = systemctl_read_properties(unit);
-	if (!properties)
-		return RF_EXIT_UNREACHABLE;
-	id = unit_property(properties, "Id");
-	unit = unit_next_word(&id, name) ? name : unit;
-	free(properties);
-	return add_member(r, unit);
+	o = systemd_open_unit(unit);
+	rf_bus_get_text(&o, "Unit.Id", id);
+	return systemd_close_unit(&o, unit) ?: add_member(r, id);
 }
 
 static int compare_unit_names(const void *a, const void *b)
@@ -166,25 +199,12 @@ int spec_examine_units(struct service_spec *r, const struct service *installed,
 	for (unsigned i = 0; !rc && i < r->units.count; i++)
 		rc = add_named_unit(r, installed, r->unit[i]);
 	for (unsigned i = 0; !rc && i < r->members && systemd_is_running(); i++) {
-		char *properties = systemctl_read_properties(r->member[i]),
-		     service[UNIT_NAME_BYTES];
-		const char *list = unit_property(properties ?: "", "Triggers");
+		struct rf_bus_object o = systemd_open_unit(r->member[i]);
 
-		if (!properties)
-			rc = RF_EXIT_UNREACHABLE;
-		else if (!is_activator_unit(r->member[i]))
-			rc = examine_service_unit(r, r->member[i], properties, s);
-		else if (unit_property_has(properties, "Accept", "yes"))
-			rc = fail(RF_EXIT_BAD_VALUE,
-				  "--unit %s starts a unit for each connection, which is not "
-				  "supported. Specify a .service unit.",
-				  r->member[i]);
-		else if (i < r->units.count && unit_next_word(&list, service) &&
-			 !is_member(r, service))
-			rc = fail(RF_EXIT_BAD_VALUE,
-				  "%s only activates another unit. Add --unit %s.",
-				  r->member[i], service);
-		free(properties);
+		rc = is_activator_unit(r->member[i])
+			     ? examine_activator_unit(r, i, &o)
+			     : examine_service_unit(r, r->member[i], &o, s);
+		rc = systemd_close_unit(&o, r->member[i]) ?: rc;
 	}
 	/* systemd lists dependencies in a random order, which must not change the generated
 	 * files. */

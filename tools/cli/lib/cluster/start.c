@@ -39,19 +39,22 @@ int install_check_startable(bool is_configured)
 		    "--no-start, and start the daemon with your service manager.");
 }
 
-static int run_daemon_unit_command(const char *verb, bool is_query)
+/* Reads a string property of the daemon's unit, and returns an exit code. */
+static int query_daemon_unit(const char *property, char text[PATH_MAX])
 {
-	const struct host_command command = {
-		.argv = HOST_ARGV("systemctl", "--quiet", verb, DAEMON_UNIT),
-		.timeout_ms = SYSTEMCTL_MS,
-		.captures_errors = is_query};
+	struct rf_bus_object o = systemd_open_unit(DAEMON_UNIT);
 
-	return host_run(hosts_local(), &command, NULL);
+	rf_bus_get_text(&o, property, text);
+	return systemd_close_unit(&o, DAEMON_UNIT);
 }
 
 static int change_daemon_unit(const char *verb)
 {
-	if (!install.dry_run && run_daemon_unit_command(verb, false))
+	const struct host_command command = {
+		.argv = HOST_ARGV("systemctl", "--quiet", verb, DAEMON_UNIT),
+		.timeout_ms = SYSTEMCTL_MS};
+
+	if (!install.dry_run && host_run(hosts_local(), &command, NULL))
 		return fail(RF_EXIT_UNREACHABLE,
 			    "Failed to %s " DAEMON_UNIT
 			    ". Read `journalctl -u ringfenced`, correct the cause, and run "
@@ -65,10 +68,16 @@ static int change_daemon_unit(const char *verb)
 
 int install_restart_daemon(void)
 {
+	char state[PATH_MAX] = "";
+	int rc = 0;
+
 	if (!install_is_daemon_running())
 		return 0;
-	if (!install.no_start && systemd_is_running() &&
-	    !run_daemon_unit_command("is-active", true))
+	if (!install.no_start && systemd_is_running())
+		rc = query_daemon_unit("Unit.ActiveState", state);
+	if (rc)
+		return rc;
+	if (!strcmp(state, "active") || !strcmp(state, "reloading"))
 		return change_daemon_unit("restart");
 	note("Restart ringfenced on %s to apply the new configuration.", hosts_local()->name);
 	return 0;
@@ -88,13 +97,15 @@ static bool lacks_configured_section(const struct rf_config *c)
 
 int install_start_daemon(const struct rf_config *config)
 {
-	int rc = 0;
+	char state[PATH_MAX];
+	int rc;
 
 	if (lacks_configured_section(config))
 		return install_restart_daemon();
 	if (install.no_start || !systemd_is_running())
 		return 0;
-	if (run_daemon_unit_command("is-enabled", true))
+	rc = query_daemon_unit("Unit.UnitFileState", state);
+	if (!rc && strcmp(state, "enabled"))
 		rc = change_daemon_unit("enable");
 	if (rc || install_is_daemon_running())
 		return rc;

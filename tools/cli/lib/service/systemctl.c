@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Controls units with systemctl(1), and reads their state and their configuration. */
+/* Controls units with systemctl(1), and reads their state and configuration over D-Bus. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+#include <systemd/sd-daemon.h>
 
-#include "daemon/service/systemd_bus.h"
 #include "systemctl.h"
 #include "tools/cli/lib/hosts/hosts.h"
 
@@ -13,7 +12,7 @@
 
 bool systemd_is_running(void)
 {
-	return !access("/run/systemd/system", F_OK);
+	return sd_booted() > 0;
 }
 
 int systemctl_try(const char *const *argv, unsigned seconds)
@@ -89,60 +88,33 @@ int systemd_query_own_unit(const char *owner, const char *suffix, bool *is_activ
 
 	snprintf(u.name, sizeof(u.name), "ringfence-%s%s", owner, suffix);
 	if (systemd_is_running() && !systemd_query_units(&u, 1, SYSTEMCTL_QUERY_S))
-		return fail(RF_EXIT_UNREACHABLE,
-			    "%s: Failed to query the state of the unit. Check that `systemctl "
-			    "status` works.",
-			    u.name);
+		return systemd_fail_query(u.name);
 	*is_active = !strcmp(u.active, "active");
 	return 0;
 }
 
-char *systemctl_read_properties(const char *unit)
+int systemd_fail_query(const char *unit)
 {
-	const struct host_command show = {.argv = HOST_ARGV("systemctl", "show", "--", unit),
-					  .timeout_ms = SYSTEMCTL_QUERY_S * 1000};
-	struct host_output output;
-	char *text = NULL;
-
-	if (host_run(hosts_local(), &show, &output))
-		fail(0, "Failed to query the unit with `systemctl show %s`.", unit);
-	else if (asprintf(&text, "\n%s", output.text) < 0)
-		check_alloc(NULL);
-	host_output_free(&output);
-	return text;
+	return fail(RF_EXIT_UNREACHABLE,
+		    "%s: Failed to query the state of the unit. Check that `systemctl status` "
+		    "works.",
+		    unit);
 }
 
-const char *unit_property(const char *properties, const char *key)
+struct rf_bus_object systemd_open_unit(const char *unit)
 {
-	char start[64];
-	const int length = snprintf(start, sizeof(start), "\n%s=", key);
-	const char *line = strstr(properties, start);
+	struct rf_bus_object o = {0};
+	char *path = NULL;
 
-	return line ? line + length : "";
+	o.has_failed = !rf_bus_connect(&o.bus, RF_BUS_DIRECT, SYSTEMCTL_QUERY_S * 1000) ||
+		       sd_bus_path_encode(RF_SYSTEMD_PATH "/unit", unit, &path) < 0;
+	o.path = path;
+	return o;
 }
 
-bool unit_next_word(const char **list, char word[UNIT_NAME_BYTES])
+int systemd_close_unit(struct rf_bus_object *o, const char *unit)
 {
-	const char *c = *list + strspn(*list, " ");
-	const bool is_quoted = *c == '"'; /* systemctl quotes a list item with a backslash. */
-	size_t n = 0;
-
-	for (; *c && *c != ' ' && *c != '\n'; c++) {
-		c += is_quoted && c[0] == '\\' && c[1] == '\\';
-		if (*c != '"' && n < UNIT_NAME_BYTES - 1)
-			word[n++] = *c;
-	}
-	word[n] = 0;
-	*list = c;
-	return n > 0;
-}
-
-bool unit_property_has(const char *properties, const char *key, const char *word)
-{
-	char item[UNIT_NAME_BYTES];
-
-	for (const char *list = unit_property(properties, key); unit_next_word(&list, item);)
-		if (!word || !strcmp(item, word))
-			return true;
-	return false;
+	rf_bus_close(&o->bus);
+	free((char *)o->path);
+	return o->has_failed ? systemd_fail_query(unit) : 0;
 }

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "daemon/service/service_list.h"
+#include "daemon/service/systemd_bus.h"
 
 #define SYSTEMCTL_QUERY_S 30
 
@@ -25,7 +26,7 @@ struct unit_state {
 };
 
 /*
- * Returns true if systemd manages this system, as sd_booted(3) does. Returns false in a chroot
+ * Returns true if systemd manages this system (sd_booted(3)). Returns false in a chroot
  * or during an image build.
  */
 bool systemd_is_running(void);
@@ -41,14 +42,11 @@ int systemctl_run(const char *verb, const char *unit);
  */
 bool systemd_query_units(struct unit_state *unit, unsigned units, unsigned seconds);
 
-/* Returns all properties of a unit, which the caller frees. Prints an error and returns NULL
- * after a failure. */
-char *systemctl_read_properties(const char *unit);
-/* Returns the value of a property, which ends at a newline. A missing property is empty. */
-const char *unit_property(const char *properties, const char *key);
-/* Copies the next word of a value and advances *list. Returns false at the end of the value. */
-bool unit_next_word(const char **list, char word[UNIT_NAME_BYTES]);
-/* Returns true if a property contains `word`, or any word if that is NULL. */
-bool unit_property_has(const char *properties, const char *key, const char *word);
+/* Selects a unit for the functions of systemd_bus.h. A failure sets `has_failed`. */
+struct rf_bus_object systemd_open_unit(const char *unit);
+/* Releases the object. Prints an error and returns an exit code if any query has failed. */
+int systemd_close_unit(struct rf_bus_object *o, const char *unit);
+/* Prints the error for a failed query of a unit, and returns its exit code. */
+int systemd_fail_query(const char *unit);
 
 #endif
