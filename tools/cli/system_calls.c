@@ -69,20 +69,24 @@ static int check_unclaimed(const char *device)
 }
 
 /*
- * Returns true if the host shuts down, and a program of any volume has yet to stop. If the
- * daemon does not reply, the result is false, because the caller must still write its caches
- * back.
+ * Returns RF_EXIT_YES if the host shuts down, and a program of any volume has yet to stop. If
+ * systemd or the daemon does not reply, the caller must still write its caches back.
  */
-static bool stop_shutdown_programs(void)
+static int stop_shutdown_programs(void)
 {
 	const enum rf_shutdown_state state = rf_shutdown_query();
 	struct rf_ctl_request request;
 	char text[RF_CTL_TEXT_BYTES];
 
+	if (state == RF_SHUTDOWN_UNKNOWN)
+		return fail(RF_EXIT_UNREACHABLE, "Failed to query whether the host shuts down. "
+						 "Check that `systemctl status` works.");
 	if (state != RF_SHUTDOWN_UNITS_STOPPED)
-		return state == RF_SHUTDOWN_HAS_UNITS;
-	return !control_init_request(&request, RF_CTL_LEAVE, "") &&
-	       control_query_text(&request, NULL, NULL, text) == RF_EXIT_TIMED_OUT;
+		return state == RF_SHUTDOWN_HAS_UNITS ? RF_EXIT_YES : RF_EXIT_NO;
+	if (!control_init_request(&request, RF_CTL_LEAVE, "") &&
+	    control_query_text(&request, NULL, NULL, text) == RF_EXIT_TIMED_OUT)
+		return RF_EXIT_YES;
+	return RF_EXIT_NO;
 }
 
 int system_calls_run(int argc, char **argv)
@@ -96,7 +100,7 @@ int system_calls_run(int argc, char **argv)
 	    service_address_parse(argv[1], &address))
 		return drop_address(&address, argv[1]);
 	if (argc == 1 && !strcmp(argv[0], "stop-programs"))
-		return stop_shutdown_programs() ? RF_EXIT_YES : RF_EXIT_NO;
+		return stop_shutdown_programs();
 	if (argc > 1 && !strcmp(argv[0], "fsync"))
 		return flush_paths(fsync, argv + 1);
 	if (argc > 1 && !strcmp(argv[0], "syncfs"))

@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <systemd/sd-daemon.h>
 
 #include "shutdown.h"
 #include "unit_list.h"
@@ -17,6 +18,7 @@ struct shutdown_query {
 	struct rf_unit_list list;
 	/* The units that stop before the daemon, such as those that use `ringfence run`. */
 	char **clients;
+	bool has_failed;   /* A query has failed. */
 	bool has_program;  /* A program has a stop job. */
 	bool is_advancing; /* A unit that is no generated step runs its stop. */
 };
@@ -30,7 +32,7 @@ static void add_leader_target(const struct rf_bus_unit *target, void *query)
 	*strrchr(instance, '.') = 0;
 	/* An escaped instance is reached through the plain name, which is started too. */
 	if (!strchr(instance, '\\') && strlen(instance) < RF_NAME_BYTES)
-		rf_unit_list_load(&q->list, q->bus, instance);
+		q->has_failed |= !rf_unit_list_load(&q->list, q->bus, instance);
 }
 
 /* Returns true for a mount, a target or a generated step of any volume. */
@@ -59,38 +61,48 @@ static void note_unit_job(const struct rf_bus_unit *unit, void *query)
 		!strcmp(unit->active, "deactivating") && !is_infrastructure(q, unit->name);
 }
 
-static bool load_shutdown_units(struct shutdown_query *q)
+static void load_shutdown_units(struct shutdown_query *q)
 {
-	struct rf_bus_object manager = {.bus = q->bus, .path = RF_SYSTEMD_PATH};
 	struct rf_bus_object daemon = {.bus = q->bus,
 				       .path = RF_SYSTEMD_PATH "/unit/ringfenced_2eservice"};
-	char *targets[] = {"ringfence-leader@*.target", NULL}, state[PATH_MAX];
+	char *targets[] = {"ringfence-leader@*.target", NULL};
 
-	if (strcmp(rf_bus_get_text(&manager, "Manager.SystemState", state), "stopping"))
-		return false;
 	q->clients = rf_bus_get_list(&daemon, "Unit.Before");
-	return rf_bus_list_units(q->bus, targets, true, add_leader_target, q) >= 0;
+	if (daemon.has_failed ||
+	    rf_bus_list_units(q->bus, targets, true, add_leader_target, q) < 0)
+		q->has_failed = true;
+}
+
+static enum rf_shutdown_state query_stop_jobs(sd_bus *bus)
+{
+	struct shutdown_query q = {.bus = bus};
+	char *all[] = {"*", NULL};
+
+	load_shutdown_units(&q);
+	/* If only generated steps are stopping, the remaining programs wait for them. */
+	for (int i = 0; !q.has_failed && i < IDLE_QUERIES; i++, poll(NULL, 0, IDLE_QUERY_MS)) {
+		q.has_program = q.is_advancing = false;
+		q.has_failed = rf_bus_list_units(bus, all, true, note_unit_job, &q) < 0;
+		if (!q.has_program || q.is_advancing)
+			break;
+	}
+	rf_bus_free_list(q.clients);
+	rf_unit_list_free(&q.list);
+	return q.has_failed || (q.has_program && q.is_advancing) ? RF_SHUTDOWN_HAS_UNITS
+								 : RF_SHUTDOWN_UNITS_STOPPED;
 }
 
 enum rf_shutdown_state rf_shutdown_query(void)
 {
-	struct shutdown_query q = {0};
-	char *all[] = {"*", NULL};
-	const bool is_loaded = rf_bus_connect(&q.bus, RF_BUS_DIRECT, CALL_TIMEOUT_MS) &&
-			       load_shutdown_units(&q);
+	struct rf_bus_object manager = {.path = RF_SYSTEMD_PATH};
+	enum rf_shutdown_state state = RF_SHUTDOWN_NONE;
+	char text[PATH_MAX];
 
-	/* If only generated steps are stopping, the remaining programs wait for them. */
-	for (int i = 0; is_loaded && i < IDLE_QUERIES; i++, poll(NULL, 0, IDLE_QUERY_MS)) {
-		q.has_program = q.is_advancing = false;
-		rf_bus_list_units(q.bus, all, true, note_unit_job, &q);
-		if (!q.has_program || q.is_advancing)
-			break;
-	}
-	rf_bus_close(&q.bus);
-	rf_bus_free_list(q.clients);
-	rf_unit_list_free(&q.list);
-	if (!is_loaded)
-		return RF_SHUTDOWN_NONE;
-	return q.has_program && q.is_advancing ? RF_SHUTDOWN_HAS_UNITS
-					       : RF_SHUTDOWN_UNITS_STOPPED;
+	if (!sd_booted())
+		return state;
+	manager.has_failed = !rf_bus_connect(&manager.bus, RF_BUS_DIRECT, CALL_TIMEOUT_MS);
+	if (!strcmp(rf_bus_get_text(&manager, "Manager.SystemState", text), "stopping"))
+		state = query_stop_jobs(manager.bus);
+	rf_bus_close(&manager.bus);
+	return manager.has_failed ? RF_SHUTDOWN_UNKNOWN : state;
 }

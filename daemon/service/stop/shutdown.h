@@ -9,11 +9,11 @@
 #define RF_DAEMON_SERVICE_STOP_SHUTDOWN_H
 
 enum rf_shutdown_state {
-	/* This includes a failed query, because the caller must still write its caches back. */
+	RF_SHUTDOWN_UNKNOWN, /* systemd has not reported whether the host shuts down. */
 	RF_SHUTDOWN_NONE,
 	/*
-	 * A unit with a program of any volume has yet to stop. One that is ordered to stop
-	 * after a generated step does not count.
+	 * A unit with a program of any volume has yet to stop, or the query of the units has
+	 * failed. One that is ordered to stop after a generated step does not count.
 	 */
 	RF_SHUTDOWN_HAS_UNITS,
 	RF_SHUTDOWN_UNITS_STOPPED,

@@ -148,10 +148,9 @@ static bool has_never_started(struct rf_bus_object *o)
 }
 
 /* Returns why the stop of a unit was not clean, or NULL. */
-static const char *find_stop_defect(const struct unit_step *s, const struct rf_bound_unit *u,
+static const char *find_stop_defect(struct rf_bus_object *o, const struct rf_bound_unit *u,
 				    char text[PATH_MAX])
 {
-	struct rf_bus_object o = {.bus = s->bus, .path = u->path};
 	uint64_t status;
 
 	if (u->was_running && u->has_failed && !fnmatch("*.scope", u->name, 0))
@@ -159,17 +158,16 @@ static const char *find_stop_defect(const struct unit_step *s, const struct rf_b
 	if (!u->was_running || !strstr(u->name, ".service"))
 		return NULL;
 	if (u->kind == RF_UNIT_STORAGE)
-		return strstr(rf_bus_get_text(&o, "Service.StatusText", text), "SIGKILL")
-			       ? text
-			       : NULL;
+		return strstr(rf_bus_get_text(o, "Service.StatusText", text), "SIGKILL") ? text
+											 : NULL;
 	if (!u->has_failed)
 		return NULL;
-	if (!strcmp(rf_bus_get_text(&o, "Service.Result", text), "timeout"))
+	if (!strcmp(rf_bus_get_text(o, "Service.Result", text), "timeout"))
 		return TIMEOUT_DEFECT;
 	/* systemd counts its own SIGTERM to ExecStartPre= as a failure. */
-	if (has_never_started(&o))
+	if (has_never_started(o))
 		return NULL;
-	status = rf_bus_get_number(&o, "Service.ExecMainStatus", 'i');
+	status = rf_bus_get_number(o, "Service.ExecMainStatus", 'i');
 	/* Shells and Java exit with this status after an orderly stop. */
 	return status == 128 + SIGTERM ? NULL : "it has failed";
 }
@@ -181,9 +179,12 @@ static void finish_unit_step(struct unit_step *s)
 	if (!s->bus)
 		record_defect(s, "the units", "systemd did not reply");
 	rf_each_unit (&s->list, u) {
+		struct rf_bus_object o = {.bus = s->bus, .path = u->path};
 		const char *defect =
-			s->bus && u->kind == s->kind ? find_stop_defect(s, u, text) : NULL;
+			s->bus && u->kind == s->kind ? find_stop_defect(&o, u, text) : NULL;
 
+		if (o.has_failed)
+			defect = "systemd did not report its result";
 		if (defect)
 			record_defect(s, u->name, defect);
 		if (s->bus && u->kind == s->kind && u->has_failed)

@@ -14,6 +14,8 @@
 #include "tools/common/control_client.h"
 #include "tools/common/tool.h"
 
+#define NO_REPLY_TEXT \
+	"systemd did not reply in time. The service may still be running. Try again."
 #define SYSTEMCTL_TIMEOUT_S 5
 
 struct report_list {
@@ -117,6 +119,9 @@ static void apply_monitor_rules(struct service_report *r, const struct service *
 		   !strcmp(r->state, "running")) {
 		r->state = "failed";
 		strcpy(r->text, text);
+	} else if (state == RF_SERVICE_UNKNOWN && !strcmp(r->state, "running")) {
+		r->state = "unknown";
+		strcpy(r->text, NO_REPLY_TEXT);
 	}
 }
 
@@ -167,8 +172,7 @@ static void add_service_report(const struct service *s, void *arg)
 	all->systemd_timed_out = all->systemd_timed_out ||
 				 !systemd_query_units(unit, units, SYSTEMCTL_TIMEOUT_S);
 	if (all->systemd_timed_out)
-		strcpy(r->text, "systemd did not reply in time. The service may still be "
-				"running. Try again.");
+		strcpy(r->text, NO_REPLY_TEXT);
 	else
 		derive_service_state(r, unit, units);
 	if (!strcmp(r->state, "running"))
