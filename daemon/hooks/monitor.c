@@ -168,7 +168,7 @@ static void check_service_units(const struct service *s, void *ctx)
 		send_finding(round, RF_MONITOR_FAILED, s->volume, text);
 	else if (state == RF_SERVICE_ADDRESS_LOST && s->failover)
 		send_finding(round, RF_MONITOR_ADDRESS_LOST, s->volume, text);
-	else if (state >= RF_SERVICE_DEGRADED && s->is_monitored)
+	else if (state >= RF_SERVICE_DEGRADED)
 		send_finding(round, RF_MONITOR_DEGRADED, s->volume, text);
 	else if (state != RF_SERVICE_RUNNING)
 		send_finding(round, RF_MONITOR_DOWN, s->volume, "");

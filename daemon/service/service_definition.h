@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Recovers the options of `ringfence setup service` from the installed units, so that hosts can
- * compare and copy their services. This also works for the units of earlier releases.
+ * compare and copy their services.
  */
 #ifndef RF_DAEMON_SERVICE_SERVICE_DEFINITION_H
 #define RF_DAEMON_SERVICE_SERVICE_DEFINITION_H

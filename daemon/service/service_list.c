@@ -81,7 +81,7 @@ int service_load(struct service *s, const char *name)
 		else if (!strncmp(line, "volume ", 7) && is_service_name(line + 7))
 			strcpy(s->volume, line + 7);
 		else if (!strncmp(line, "failover ", 9))
-			s->is_monitored = service_failover_parse(line + 9, &s->failover);
+			service_failover_parse(line + 9, &s->failover);
 		else if (!strncmp(line, "owner ", 6) || !strncmp(line, "group ", 6))
 			load_service_id(s, line);
 		else if (s->gateways < SERVICE_GATEWAYS_MAX)

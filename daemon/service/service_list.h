@@ -47,8 +47,6 @@ struct service_id {
 
 struct service {
 	char name[RF_NAME_BYTES], volume[RF_NAME_BYTES];
-	/* Is false for a service from an earlier release, whose faults the daemon ignores. */
-	bool is_monitored;
 	unsigned failover; /* Holds SERVICE_FAILOVER_* bits. */
 	unsigned gateways;
 	struct rf_gateway gateway[SERVICE_GATEWAYS_MAX];

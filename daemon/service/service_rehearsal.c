@@ -77,8 +77,16 @@ static bool rehearse_program(struct rehearsed_unit *u, const char *name)
 	return rf_program_examine(&(struct rf_program){0}, p.interpreter, u->r->why);
 }
 
-/* Runs a script in STEPS_DIR, unless it is from version 0.3.0 or earlier and cannot rehearse.
- */
+static bool refuse_outdated_step(const char *script, char *why)
+{
+	return rf_errmsg(
+		why, RF_PROGRAM_TEXT_BYTES, false,
+		"A release before 0.4.0 has generated the step %.40s. Repeat `ringfence "
+		"setup service` for each service.",
+		basename(script));
+}
+
+/* Runs a script in STEPS_DIR. One whose usage lacks the action could mistake it for another. */
 static bool rehearse_step(char *const *argv, char *const *environment, char *why)
 {
 	const int fd = open(argv[0], O_RDONLY | O_CLOEXEC);
@@ -88,7 +96,9 @@ static bool rehearse_step(char *const *argv, char *const *environment, char *why
 		(void)!read(fd, usage, sizeof(usage) - 1);
 		close(fd);
 	}
-	return !strstr(usage, argv[1]) || rf_program_succeeds(argv, environment, why);
+	if (*usage && !strstr(usage, argv[1]))
+		return refuse_outdated_step(argv[0], why);
+	return rf_program_succeeds(argv, environment, why);
 }
 
 static bool rehearse_generated_command(struct rehearsed_unit *u, char **argv)
@@ -96,8 +106,11 @@ static bool rehearse_generated_command(struct rehearsed_unit *u, char **argv)
 	char **environment, *action = argv[1];
 	bool has_passed;
 
-	if (u->is_active || strcmp(action, "start"))
+	if (u->is_active)
 		return true;
+	if (strcmp(action, "start"))
+		return strcmp(argv[0], STEPS_DIR "/device") ||
+		       refuse_outdated_step(argv[0], u->r->why);
 	environment = rf_bus_get_list(&u->object, "Service.Environment");
 	argv[1] = "rehearse";
 	has_passed = rehearse_step(argv, environment, u->r->why);
@@ -601,9 +614,10 @@ bool service_rehearse_ids(struct service_rehearsal *r, const struct service *s)
 
 bool service_rehearse_filesystem_type(const char *type, char why[RF_PROGRAM_TEXT_BYTES])
 {
-	return rehearse_step(
-		(char *[]){STEPS_DIR "/filesystem", "rehearse-type", (char *)type, NULL}, NULL,
-		why);
+	char *const argv[] = {STEPS_DIR "/filesystem", "rehearse-type", (char *)type, NULL};
+
+	/* The script exists only if a service has a mount. */
+	return access(argv[0], F_OK) || rehearse_step(argv, NULL, why);
 }
 
 void service_rehearsal_begin(struct service_rehearsal *r)

@@ -80,9 +80,16 @@ outdated() {
 	on "$HOST" sed -i 's,^device.*,device = /dev/mapper/none,' /tmp/c
 	setup 0 'corrupt the filesystem' service app --mount /a --config /tmp/c
 	opens_nbd_device
+	# The rehearsal reports a script and a unit of a release before 0.4.0.
+	on "$HOST" sed -i.new 's,rehearse,other,' /etc/ringfence/steps/filesystem
+	must 30 "the old script is reported" status_says "$HOST" 'before 0.4.0 has generated the step filesystem. Repeat'
+	on "$HOST" mv /etc/ringfence/steps/filesystem{.new,}
 	on "$HOST" sed -i 's,device start vol0 .*,device nbd vol0 1 nbd://10.98.0.10:1/ /tmp/c,' $unit
 	expect_exit 0 on "$HOST" systemctl daemon-reload
-	opens_nbd_device
+	must 30 "the old unit is reported" status_says "$HOST" 'before 0.4.0 has generated the step device. Repeat'
+	expect_exit 1 on "$HOST" systemctl start ringfence-vol0-device
+	expect_exit 1 on "$HOST" pidof nbdfuse
+	expect_exit 0 on "$HOST" systemctl reset-failed ringfence-vol0-device
 	setup 0 '^remove' --remove app --force
 }
 
@@ -243,9 +250,6 @@ open(path, "wb").write(body + trailer + b"%08x\n" % (crc ^ 0xffffffff))' || lab_
 removal() {
 	setup 0 '^keep' "${app[@]}"
 	expect "a missing gateway is reported" grep -q 'no default gateway' "$LAB/out"
-	# A service from an earlier release has no failover settings, and does not get any.
-	on "$HOST" sed -i '/^failover\|^network/d' /etc/ringfence/services/app
-	setup 0 'does not cause a failover' "${app[@]}"
 	setup 0 'gateway 192.0.2.100' "${app[@]}" --failover all --gateway 192.0.2.100
 	setup 1 'is active' "${app[@]}" --interface eth0
 	setup 1 'is active' --remove app

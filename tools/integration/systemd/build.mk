@@ -35,10 +35,8 @@ $(B)/ringfence.catalog: tools/integration/systemd/catalog tools/integration/syst
 
 install: install-systemd
 
-# Without DESTDIR, this target also keeps the privileges of existing hooks, and creates the group
-# and the directories that the units need.
+# Without DESTDIR, this target also creates the group and the directories that the units need.
 install-systemd: $(B)/ringfence.catalog
-	$(if $(DESTDIR),,@UNITDIR='$(UNITDIR)' DATADIR='$(DATADIR)' tools/integration/systemd/keep-rights)
 	$(foreach u,$(RF_UNITS),$(call rf_install_paths,$(UNITDIR),$(u),tools/integration/systemd/$(u)))
 	$(call rf_install_paths,$(SYSUSERSDIR),ringfence.conf,tools/integration/systemd/sysusers.conf)
 	$(call rf_install_paths,$(TMPFILESDIR),ringfence.conf,tools/integration/systemd/tmpfiles.conf)

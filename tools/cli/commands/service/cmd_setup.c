@@ -140,8 +140,7 @@ static void plan_file_changes(void)
 		    !service_file_is_shared(f, installed.name))
 			change[changes++] = (struct file_change){f, FILE_ACTION_REMOVE, ""};
 	}
-	outcome.has_changed = installed.is_monitored != wanted.is_monitored ||
-			      installed.failover != wanted.failover ||
+	outcome.has_changed = installed.failover != wanted.failover ||
 			      installed.ids != wanted.ids ||
 			      memcmp(installed.gateway, wanted.gateway, sizeof(wanted.gateway));
 	for (unsigned i = 0; i < wanted.ids; i++)
@@ -382,10 +381,6 @@ static void print_file_changes(void)
 
 static void print_failover_settings(void)
 {
-	if (!wanted.is_monitored)
-		note("A failed unit or network does not cause a failover of service %s. Add "
-		     "--failover all to change that.",
-		     wanted.name);
 	if (wanted.failover & SERVICE_FAILOVER_UNIT &&
 	    (outcome.is_leader || !spec.config.hosts))
 		note("Service %s moves to another host if one of its units fails.",
@@ -508,7 +503,7 @@ static int examine_this_host(void)
 		snprintf(last, sizeof(last), "-mount%.0u.service",
 			 spec.mounts.count > 1 ? spec.mounts.count : 0);
 	rc = systemd_query_own_unit(spec.name, last, &spec.is_in_use);
-	rc = rc ?: spec_examine_units(&spec, &installed, &wanted);
+	rc = rc ?: spec_examine_units(&spec, &wanted);
 	rc = rc ?: spec_examine_mounts(&spec, &installed, &wanted);
 	return rc ?: spec_plan_failover(&spec, &installed, &wanted);
 }

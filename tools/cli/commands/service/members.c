@@ -34,14 +34,6 @@ static int add_member(struct service_spec *r, const char *unit)
 	return 0;
 }
 
-static bool is_bound(const struct service *s, const char *unit)
-{
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), UNITS_DIR "/%s.d/ringfence-%s.conf", unit, s->name);
-	return service_has_file(s, path);
-}
-
 static bool has_value(struct rf_bus_object *o, const char *property, const char *value)
 {
 	char text[PATH_MAX];
@@ -171,15 +163,13 @@ static int examine_activator_unit(const struct service_spec *r, unsigned i,
 	return rc;
 }
 
-/* Adds a unit of --unit under its primary name, unless an earlier release has bound its alias.
- */
-static int add_named_unit(struct service_spec *r, const struct service *installed,
-			  const char *unit)
+/* Adds a unit of --unit under its primary name. */
+static int add_named_unit(struct service_spec *r, const char *unit)
 {
 	struct rf_bus_object o;
 	char id[PATH_MAX];
 
-	if (!systemd_is_running() || is_bound(installed, unit))
+	if (!systemd_is_running())
 		return add_member(r, unit);
 	o = systemd_open_unit(unit);
 	rf_bus_get_text(&o, "Unit.Id", id);
@@ -191,13 +181,12 @@ static int compare_unit_names(const void *a, const void *b)
 	return strcmp(a, b);
 }
 
-int spec_examine_units(struct service_spec *r, const struct service *installed,
-		       struct service *s)
+int spec_examine_units(struct service_spec *r, struct service *s)
 {
 	int rc = 0;
 
 	for (unsigned i = 0; !rc && i < r->units.count; i++)
-		rc = add_named_unit(r, installed, r->unit[i]);
+		rc = add_named_unit(r, r->unit[i]);
 	for (unsigned i = 0; !rc && i < r->members && systemd_is_running(); i++) {
 		struct rf_bus_object o = systemd_open_unit(r->member[i]);
 

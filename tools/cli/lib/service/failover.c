@@ -88,7 +88,6 @@ int spec_plan_failover(const struct service_spec *r, const struct service *insta
 {
 	struct in6_addr address;
 
-	s->is_monitored = r->failover || !installed->files || installed->is_monitored;
 	s->failover = installed->files ? installed->failover
 				       : SERVICE_FAILOVER_UNIT | SERVICE_FAILOVER_NETWORK;
 	if (r->failover && !service_failover_parse(r->failover, &s->failover))

@@ -197,8 +197,7 @@ int service_save(const struct service *s)
 		"# Lists the files of this service for `ringfence status` and `ringfence setup "
 		"--remove`.\nvolume %s\n",
 		s->volume);
-	if (s->is_monitored)
-		fprintf(text, "failover %s\n", service_failover_name(s->failover));
+	fprintf(text, "failover %s\n", service_failover_name(s->failover));
 	for (unsigned i = 0; i < s->gateways; i++)
 		fprintf(text, "network %s %s\n", s->gateway[i].interface,
 			s->gateway[i].address);

@@ -97,8 +97,7 @@ void service_add_id(struct service *s, bool is_group, const char *name);
 unsigned spec_disable_units(const struct service_spec *r, bool applies);
 
 /* These functions return an exit code. The first two add the IDs that they find to `s`. */
-int spec_examine_units(struct service_spec *r, const struct service *installed,
-		       struct service *s);
+int spec_examine_units(struct service_spec *r, struct service *s);
 int spec_examine_mounts(struct service_spec *r, const struct service *installed,
 			struct service *s);
 /* Checks the mount points, and the IDs of --id. */
