@@ -81,38 +81,22 @@ static int stop_unit(const char *unit)
 	return call_manager("StopUnit", unit);
 }
 
-static bool apply_to_instance(int (*action)(const char *unit), const char *template,
-			      const char *instance)
+/* Calls `action` for the volume's instance of a unit, and returns true if it returned 0. */
+static bool apply_to_unit(int (*action)(const char *unit), const char *template,
+			  const struct rf_hooks_call *call)
 {
-	const char *type = strchr(template, '@') + 1;
+	const char *at = strchr(template, '@');
 	char unit[UNIT_BYTES];
 	int r;
 
-	if (snprintf(unit, sizeof(unit), "%.*s%s%s", (int)(type - template), template, instance,
-		     type) >= (int)sizeof(unit))
-		return false;
-	r = action(unit);
-	return r < 0 ? disconnect_bus() : !r;
-}
-
-/*
- * Calls `action` for the volume's systemd unit. If systemd escaping changes the volume's name,
- * calls it for both spellings of the unit name, because other units may depend on either.
- * Returns true if every call returned 0.
- */
-static bool apply_to_units(int (*action)(const char *unit), const char *template,
-			   const struct rf_hooks_call *call)
-{
-	char escaped[4 * RF_NAME_BYTES];
-
-	if (!strchr(template, '@') || rf_runner_now_ns() < retry_at_ns)
+	if (!at || rf_runner_now_ns() < retry_at_ns ||
+	    snprintf(unit, sizeof(unit), "%.*s@%s%s", (int)(at - template), template,
+		     call->volume_name, at + 1) >= (int)sizeof(unit))
 		return false;
 	if (!rf_bus_connect(&system_bus, RF_BUS_SYSTEM, BUS_TIMEOUT_MS))
 		return disconnect_bus();
-	rf_bus_escape_instance(escaped, call->volume_name);
-	return apply_to_instance(action, template, call->volume_name) &&
-	       (!strcmp(escaped, call->volume_name) ||
-		apply_to_instance(action, template, escaped));
+	r = action(unit);
+	return r < 0 ? disconnect_bus() : !r;
 }
 
 static struct unit_stop_state {
@@ -142,7 +126,7 @@ static struct unit_stop_state *get_stop_state(const struct rf_hooks_call *call)
 bool rf_systemd_unit_start(const char *template, const struct rf_hooks_call *call)
 {
 	*get_stop_state(call) = (struct unit_stop_state){0};
-	return apply_to_units(start_unit, template, call);
+	return apply_to_unit(start_unit, template, call);
 }
 
 bool rf_systemd_unit_is_independent(const char *template, const struct rf_hooks_call *call)
@@ -151,7 +135,7 @@ bool rf_systemd_unit_is_independent(const char *template, const struct rf_hooks_
 
 	if (e->stopped || rf_runner_now_ns() < e->independent_until_ns)
 		return true;
-	if (!apply_to_units(has_dependent_units, template, call))
+	if (!apply_to_unit(has_dependent_units, template, call))
 		return false;
 	e->independent_until_ns = rf_runner_deadline_ns(DEPENDENCY_CACHE_MS);
 	return true;
@@ -160,7 +144,7 @@ bool rf_systemd_unit_is_independent(const char *template, const struct rf_hooks_
 bool rf_systemd_unit_stop(const char *template, const struct rf_hooks_call *call)
 {
 	struct unit_stop_state *e = get_stop_state(call);
-	bool done = e->stopped || apply_to_units(stop_unit, template, call);
+	bool done = e->stopped || apply_to_unit(stop_unit, template, call);
 
 	*e = (struct unit_stop_state){.epoch = e->epoch,
 				      .stopped = done && !strcmp(call->event, "lost")};

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Connects to systemd over D-Bus. See systemd_bus.h. */
-#include <ctype.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -55,19 +54,6 @@ int rf_bus_call_manager(sd_bus *bus, const char *method, sd_bus_message **reply,
 				NULL, reply, types, ap);
 	va_end(ap);
 	return r;
-}
-
-char *rf_bus_escape_instance(char *escaped, const char *name)
-{
-	char *to = escaped;
-
-	for (const unsigned char *c = (const void *)name; *c; c++)
-		if (isalnum(*c) || *c == ':' || *c == '_' || (*c == '.' && (char *)c != name))
-			*to++ = (char)*c;
-		else
-			to += sprintf(to, "\\x%02x", *c);
-	*to = 0;
-	return escaped;
 }
 
 int rf_bus_list_units(sd_bus *bus, char **names, bool are_patterns, rf_bus_unit_fn *visit,

@@ -47,11 +47,6 @@ void rf_bus_close(sd_bus **bus);
 int rf_bus_call_manager(sd_bus *bus, const char *method, sd_bus_message **reply,
 			const char *types, ...);
 /*
- * Escapes a name without a slash as in "String Escaping for Inclusion in Unit Names" of
- * systemd.unit(5). Returns `escaped`, which needs four bytes for each byte of the name.
- */
-char *rf_bus_escape_instance(char *escaped, const char *name);
-/*
  * Calls `visit` for each unit in the NULL-terminated list `names`, in that order. With
  * `are_patterns`, visits the loaded units that match instead. Returns 0 or -errno.
  */

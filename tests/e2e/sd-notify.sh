@@ -57,7 +57,6 @@ cat >"$LAB_DISKS/bin/systemctl" <<-END
 	#!/bin/sh
 	echo "\$*" >>"$LAB/told"
 END
-printf '#!/bin/sh\necho "ringfence-leader@$2.target"\n' >"$LAB_DISKS/bin/systemd-escape"
 chmod 755 "$LAB_DISKS"/bin/*
 hook() {
 	unshare --mount sh -c 'mount --make-rprivate / && mount -t tmpfs run /run && mkdir -p /run/systemd/system &&

@@ -30,8 +30,7 @@ static void add_leader_target(const struct rf_bus_unit *target, void *query)
 
 	snprintf(instance, sizeof(instance), "%s", strchr(target->name, '@') + 1);
 	*strrchr(instance, '.') = 0;
-	/* An escaped instance is reached through the plain name, which is started too. */
-	if (!strchr(instance, '\\') && strlen(instance) < RF_NAME_BYTES)
+	if (strlen(instance) < RF_NAME_BYTES)
 		q->has_failed |= !rf_unit_list_load(&q->list, q->bus, instance);
 }
 

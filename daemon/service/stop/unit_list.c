@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Follows the dependencies that propagate a stop (systemd.unit(5)). See unit_list.h. */
+#include <ctype.h>
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <poll.h>
@@ -123,19 +124,27 @@ static void add_services_after_unit(struct mount_user_search *q, const char *pat
 	rf_bus_free_list(users);
 }
 
+/* See "String Escaping for Inclusion in Unit Names" in systemd.unit(5). */
+static void name_mount_unit(char *name, const char *directory)
+{
+	const unsigned char *const first = (const void *)(directory + 1);
+
+	for (const unsigned char *c = first; *c; c++)
+		if (*c == '/')
+			*name++ = '-';
+		else if (isalnum(*c) || *c == ':' || *c == '_' || (*c == '.' && c != first))
+			*name++ = (char)*c;
+		else
+			name += sprintf(name, "\\x%02x", *c);
+	strcpy(name, ".mount");
+}
+
 static void add_services_after_mount(struct mount_user_search *q, const char *directory)
 {
-	char name[4 * PATH_MAX + sizeof(".mount")];
-	char *end = name, *path = NULL;
+	char name[4 * PATH_MAX + sizeof(".mount")], *path = NULL;
 	struct rf_bus_object o = {.bus = q->bus};
 
-	/* A slash becomes a dash, and only the first character of the name cannot be a dot. */
-	rf_bus_escape_instance(name, directory + 1);
-	while ((end = strstr(end, "\\x2f"))) {
-		*end++ = '-';
-		memmove(end, end + 3, strlen(end + 3) + 1);
-	}
-	strcat(name, ".mount");
+	name_mount_unit(name, directory);
 	if (strlen(name) >= UNIT_NAME_BYTES ||
 	    sd_bus_path_encode(RF_SYSTEMD_PATH "/unit", name, &path) < 0)
 		return;
@@ -178,17 +187,13 @@ static void classify_generated_units(const struct service *s, void *list)
 
 bool rf_unit_list_load(struct rf_unit_list *l, sd_bus *bus, const char *volume)
 {
-	char escaped[4 * RF_NAME_BYTES], target[UNIT_NAME_BYTES];
-	const char *instance[] = {volume, rf_bus_escape_instance(escaped, volume)};
+	char target[UNIT_NAME_BYTES];
 	struct mount_user_search search = {.list = l, .bus = bus, .volume = volume};
 	bool is_complete;
 
 	service_for_each(add_mount_users, &search);
-	is_complete = !search.has_failed;
-	for (unsigned i = 0; i < 2; i++) {
-		snprintf(target, sizeof(target), "ringfence-leader@%.231s.target", instance[i]);
-		is_complete &= add_bound_unit(l, target);
-	}
+	snprintf(target, sizeof(target), "ringfence-leader@%.231s.target", volume);
+	is_complete = add_bound_unit(l, target) && !search.has_failed;
 	for (unsigned i = 0; is_complete && i < l->count; i++)
 		is_complete = add_dependent_units(l, bus, i);
 	service_for_each(classify_generated_units, l);

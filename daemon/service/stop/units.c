@@ -37,20 +37,17 @@ struct unit_step {
 
 void rf_units_hold(const char *volume)
 {
-	char escaped[4 * RF_NAME_BYTES], path[PATH_MAX], target[64];
-	const char *instance[] = {volume, rf_bus_escape_instance(escaped, volume)};
+	char path[PATH_MAX], target[64];
 	static int fd = -1;
 
 	if (fd < 0)
 		fd = open("/run", O_PATH | O_CLOEXEC);
 	/* Unlike /proc/PID, this path does not reappear when the process ID is reused. */
 	snprintf(target, sizeof(target), "/proc/%d/fd/%d/ringfence", (int)getpid(), fd);
-	for (unsigned i = 0; i < 2; i++) {
-		snprintf(path, sizeof(path), RF_UNITS_HOLD_PREFIX "%s", instance[i]);
-		unlink(path);
-		/* Without the hold, a unit that starts again is stopped again. */
-		(void)!symlink(target, path);
-	}
+	snprintf(path, sizeof(path), RF_UNITS_HOLD_PREFIX "%s", volume);
+	unlink(path);
+	/* Without the hold, a unit that starts again is stopped again. */
+	(void)!symlink(target, path);
 }
 
 bool rf_units_include_caller(const char *volume)

@@ -10,19 +10,16 @@ lab_use container
 . "$(dirname "$0")/units.sh"
 
 LAB_VOLUME=db-data
-targets=("ringfence-leader@db-data.target" 'ringfence-leader@db\x2ddata.target')
+target=ringfence-leader@db-data.target
 hooks=/etc/ringfence/hooks.d
 
-targets_are() {
-	unit_is "${targets[0]}" "$1" && unit_is "${targets[1]}" "$1"
-}
 here() {
 	must 15 "a handover to this host" tool 2 handover "$LAB_VOLUME" --to 1
-	must 15 "the targets are up" targets_are active
+	must 15 "the target is up" unit_is "$target" active
 }
 there() {
 	must 15 "a handover to node 2" in_machine ringfence handover "$LAB_VOLUME" --to 2
-	must 15 "the targets are down" targets_are inactive
+	must 15 "the target is down" unit_is "$target" inactive
 }
 # ran WORDS: what scripts have noted since the last look.
 ran() {
@@ -54,7 +51,7 @@ must 30 "nothing is bound: no script runs" without_a_process
 
 # Started by hand, and wanted by nobody: no file tells of it. It stops when it is let.
 here
-expect_exit 0 in_machine systemd-run --unit app -p "BindsTo=${targets[0]}" -p "After=${targets[0]}" \
+expect_exit 0 in_machine systemd-run --unit app -p "BindsTo=$target" -p "After=$target" \
 	-p 'ExecStop=/bin/sh -c "until [ -e /run/let-go ]; do sleep 0.05; done"' sleep infinity
 in_machine ringfence handover "$LAB_VOLUME" --to 2 --timeout 0
 must 15 "it is told to stop" unit_is app.service deactivating
@@ -62,14 +59,14 @@ must 15 "the script waits for it" grep -qx demote "$LAB/ran"
 expect "node 2 does not lead before it has stopped" lab_is_not_leader 2
 in_machine touch /run/let-go
 must 15 "then node 2 leads" lab_is_leader 2
-must 15 "the targets are down" targets_are inactive
+must 15 "the target is down" unit_is "$target" inactive
 : >"$LAB/ran"
 
 # Scripts run in the order of their names.
 in_machine install /dev/stdin $hooks/10-first <<-END
 	#!/bin/sh
 	# ringfence-events: demote
-	systemctl is-active "${targets[0]}" >>/mnt/lab/ran
+	systemctl is-active "$target" >>/mnt/lab/ran
 END
 here
 : >"$LAB/ran"

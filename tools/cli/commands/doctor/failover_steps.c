@@ -240,19 +240,14 @@ static void note_stop_progress(void *progress, const char *awaited)
 	progress_note(progress, "%s", awaited);
 }
 
-static int control_leader_targets(const char *verb, const char *volume)
+static int control_leader_target(const char *verb, const char *volume)
 {
-	char escaped[4 * RF_NAME_BYTES], target[2][UNIT_NAME_BYTES];
-	const char *instance[] = {volume, rf_bus_escape_instance(escaped, volume)};
-	const struct host_command command = {
-		.argv = HOST_ARGV("systemctl", verb, "--", target[0],
-				  strcmp(volume, escaped) ? target[1] : NULL),
-		.timeout_ms = SERVICE_START_MS};
+	char target[UNIT_NAME_BYTES];
+	const struct host_command command = {.argv = HOST_ARGV("systemctl", verb, "--", target),
+					     .timeout_ms = SERVICE_START_MS};
 	int status;
 
-	for (unsigned i = 0; i < 2; i++)
-		snprintf(target[i], sizeof(target[i]), "ringfence-leader@%.231s.target",
-			 instance[i]);
+	snprintf(target, sizeof(target), "ringfence-leader@%.231s.target", volume);
 	status = systemd_is_running() ? host_run(hosts_local(), &command, NULL) : 0;
 	return status ? host_report_failure(hosts_local(), status,
 					    strcmp(verb, "stop") ? "start the services"
@@ -306,7 +301,7 @@ static int stop_led_volumes(void)
 	if (!rc && *units.defect)
 		return fail(RF_EXIT_NO, "%s Check the journal of that unit.", units.defect);
 	for_each_led_volume (v)
-		rc = rc ?: control_leader_targets("stop", v->name);
+		rc = rc ?: control_leader_target("stop", v->name);
 	return rc;
 }
 
@@ -356,7 +351,7 @@ static int restart_services(const char *volume)
 	if (rc)
 		return rc;
 	rf_units_undo_stop(volume);
-	return control_leader_targets("start", volume)
+	return control_leader_target("start", volume)
 		       ?: service_await_volume(volume, SERVICE_START_MS);
 }
 
