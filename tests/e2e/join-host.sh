@@ -23,6 +23,12 @@ printf '%s\n' '#!/bin/sh' 'echo Please login as the user admin.; echo; exit 142'
 chmod +x "$LAB/bin/forced"
 refuses 74 "Please login as the user admin.$" a --ssh forced
 expect_output "--join-file"
+mkdir "$LAB/old"
+printf '%s\n' '#!/bin/sh' "[ \$1 = --version ] || touch $LAB/old/ran" 'echo "ringfence 0.3.0 (format 1)"' >"$LAB/old/ringfence"
+printf '%s\n' '#!/bin/sh' "exec on \$1 env PATH=$LAB/old:\$PATH sh -c \"\$2\"" >"$LAB/bin/to-old"
+chmod +x "$LAB/old/ringfence" "$LAB/bin/to-old"
+refuses 69 "a: Failed to .* release of ringfence before 0.4.0. Upgrade it" a --ssh to-old
+expect "the old release has run a step" test ! -e "$LAB/old/ran"
 refuses 74 "Run .ringfence init. on a first" a
 expect_json '.role == "leader" and .plan.multicast and [.plan.hosts[].address] == ["10.99.0.1", "10.99.0.2"]' \
 	on a ringfence "${INIT[@]}" --fence expiry --profile san --yes --join-file "$file"

@@ -70,14 +70,15 @@ refuses "same NVMe host ID as b," --file "$LAB/current.json"
 expect_exit 0 on c ringfence join --file "$LAB/early.json" --dry-run
 expect_output "b: The initiator identities of that host are unknown"
 
-say "The join data comes from an earlier release."
-jq 'del(.initiators)' "$LAB/current.json" >"$LAB/released.json"
-expect_exit 0 on c ringfence join --file "$LAB/released.json" --dry-run
-expect_output "a: The initiator identities of that host are unknown"
+say "The join data lacks the identities."
+jq 'del(.initiators)' "$LAB/current.json" >"$LAB/partial.json"
+expect_exit 65 on c ringfence join --file "$LAB/partial.json" --dry-run
+expect_output "partial.json: The join data is invalid or incomplete"
+jq 'del(.initiators.b)' "$LAB/current.json" >"$LAB/partial.json"
 printf '%s\n' '#!/bin/sh' "[ \$1 = a ] || exec ssh \"\$@\"" "printf '\nringfence-login\nringfence-start\n'" \
-	"case \$2 in *export) cat $LAB/released.json ;; *) exit 64 ;; esac" >"$LAB/bin/released"
-chmod +x "$LAB/bin/released"
-refuses "same NVMe host ID as b," a --ssh released
+	"case \$2 in *export) cat $LAB/partial.json ;; *) exit 64 ;; esac" >"$LAB/bin/partial"
+chmod +x "$LAB/bin/partial"
+refuses "same NVMe host ID as b," a --ssh partial
 set_attribute c "$CONTROLLER/hostid" id-c
 
 say "The next login would use the identity of a member."

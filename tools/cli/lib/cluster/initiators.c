@@ -229,8 +229,6 @@ int initiators_compare(struct json_object *doc, const struct rf_config *config,
 	struct host_list members = {0};
 	int rc;
 
-	if (!json_object_is_type(known, json_type_object))
-		known = out_object(doc, "initiators");
 	if (json_object_array_length(own))
 		list_other_members(&members, known, config, area);
 	if (may_connect)

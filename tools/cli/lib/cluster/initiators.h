@@ -4,8 +4,7 @@
  * array cannot fence only one of two such hosts.
  *
  * A list of identities is a JSON array of objects with the keys "kind" and "value". The key
- * "initiators" of the join data maps the name of each member to its list. Earlier releases omit
- * that key.
+ * "initiators" of the join data maps the name of each member to its list.
  */
 #ifndef RF_TOOLS_CLI_LIB_CLUSTER_INITIATORS_H
 #define RF_TOOLS_CLI_LIB_CLUSTER_INITIATORS_H

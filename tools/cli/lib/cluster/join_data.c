@@ -275,6 +275,8 @@ int join_data_parse(struct join_data *data)
 	char err[1024];
 
 	if (!is_join_document(data->doc) ||
+	    !json_object_is_type(json_object_object_get(data->doc, "initiators"),
+				 json_type_object) ||
 	    !keys_from_text(&data->keys, json_row_text(data->doc, "keys")))
 		return fail(RF_EXIT_BAD_DATA,
 			    "%s: The join data is invalid or incomplete. Use the same release "

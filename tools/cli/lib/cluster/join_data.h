@@ -41,7 +41,7 @@ int join_data_compare_areas(const struct join_data *data, const struct rf_config
 
 /*
  * Checks that this host cannot delay a write for longer than an area allows. The join data of
- * an older release permits no comparison.
+ * 0.4.0 permits no comparison.
  */
 int join_data_compare_timeouts(const struct join_data *data, uint32_t area,
 			       const struct rf_super *super);

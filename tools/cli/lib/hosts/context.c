@@ -5,15 +5,11 @@
 #include "context.h"
 #include "tools/cli/output.h"
 
-const struct context_name context_names[CONTEXT_KEYS] = {
-	[CONTEXT_CALLER] = {"caller", "RINGFENCE_CALLER"},
-	[CONTEXT_SSH] = {"ssh", "RINGFENCE_SSH"},
-	[CONTEXT_REMOTE] = {"remote", "RINGFENCE_REMOTE"},
-	[CONTEXT_COVERED] = {"covered", NULL},
-	[CONTEXT_LOCKED] = {"locked", NULL},
-	[CONTEXT_DETACHED] = {"detached", NULL},
-	[CONTEXT_SESSION] = {"session", NULL},
-	[CONTEXT_HOST] = {"host", NULL},
+const char *const context_names[CONTEXT_KEYS] = {
+	[CONTEXT_CALLER] = "caller",   [CONTEXT_SSH] = "ssh",
+	[CONTEXT_REMOTE] = "remote",   [CONTEXT_COVERED] = "covered",
+	[CONTEXT_LOCKED] = "locked",   [CONTEXT_DETACHED] = "detached",
+	[CONTEXT_SESSION] = "session", [CONTEXT_HOST] = "host",
 };
 
 static struct json_object *get_own_context(void)
@@ -28,16 +24,13 @@ static struct json_object *get_own_context(void)
 
 const char *context_get(enum context_key key)
 {
-	const struct context_name *name = &context_names[key];
-	const char *value =
-		json_object_get_string(json_object_object_get(get_own_context(), name->key));
-
-	return value || !name->released ? value : getenv(name->released);
+	return json_object_get_string(
+		json_object_object_get(get_own_context(), context_names[key]));
 }
 
 void context_set(enum context_key key, const char *value)
 {
-	out_text(get_own_context(), context_names[key].key, value);
+	out_text(get_own_context(), context_names[key], value);
 	setenv(CONTEXT_VARIABLE, json_object_to_json_string(get_own_context()), 1);
 }
 
@@ -46,11 +39,11 @@ struct json_object *context_for_remote_step(void)
 	static struct json_object *remote;
 
 	remote = remote ?: json_object_new_object();
-	out_text(remote, context_names[CONTEXT_REMOTE].key, "1");
+	out_text(remote, context_names[CONTEXT_REMOTE], "1");
 	return remote;
 }
 
 void context_set_remote(enum context_key key, const char *value)
 {
-	out_text(context_for_remote_step(), context_names[key].key, value);
+	out_text(context_for_remote_step(), context_names[key], value);
 }

@@ -24,11 +24,7 @@ enum context_key {
 	CONTEXT_KEYS
 };
 
-struct context_name {
-	const char *key;
-	const char *released; /* The variable that version 0.3.0 uses instead, or NULL. */
-};
-extern const struct context_name context_names[CONTEXT_KEYS];
+extern const char *const context_names[CONTEXT_KEYS];
 
 /* Returns the value that this process has received or set, or NULL. */
 const char *context_get(enum context_key key);

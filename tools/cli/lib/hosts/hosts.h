@@ -80,6 +80,7 @@ struct host_output {
 #define HOST_TIMED_OUT (-1)
 #define HOST_LOGIN_TIMED_OUT (-2)
 #define HOST_NOT_ROOT (-3)   /* The login has worked, but sudo has not. */
+#define HOST_OUTDATED (-4)   /* The host has a release of ringfence before 0.4.0. */
 #define HOST_NOT_RUN 129     /* The login has succeeded without running the command. */
 #define HOST_NOT_FOUND 127   /* The exit status if the program is not installed. */
 #define HOST_UNREACHABLE 255 /* The exit status if ssh itself has failed (ssh(1)). */

@@ -141,7 +141,7 @@ static void run_session(const char *session, struct json_object *step)
 	for (enum context_key key = 0; key < CONTEXT_LOCKED; key++)
 		context_set(key, json_object_get_string(json_object_object_get(
 					 json_object_object_get(step, "context"),
-					 context_names[key].key)));
+					 context_names[key])));
 	context_set(CONTEXT_REMOTE, "1");
 	context_set(CONTEXT_SESSION, session);
 	context_set(CONTEXT_HOST, json_row_text(step, "host"));

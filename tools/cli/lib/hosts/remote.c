@@ -95,8 +95,7 @@ int remote_query_status(struct key_host *h)
 		return 0;
 	return fail(RF_EXIT_CANNOT_TELL,
 		    "%s: The daemon does not report its keys for cluster authentication. It is "
-		    "still waiting for its quorum disks, or it is an older release that must "
-		    "be upgraded.",
+		    "still waiting for its quorum disks. Try again when it has joined.",
 		    h->name);
 }
 

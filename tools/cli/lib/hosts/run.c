@@ -261,6 +261,9 @@ int host_run_process(const struct host *host, const struct host_command *command
 		status = explain_failed_login(&a, status);
 	else if (a.route && a.route->sudo == SUDO_OMITTED && status == EXIT_FAILURE)
 		status = HOST_NOT_ROOT;
+	else if (a.route && status == SSH_EXIT_OUTDATED &&
+		 !strcmp(command->argv[0], "ringfence"))
+		status = HOST_OUTDATED;
 	hosts_has_logged_in |= a.output_start > 0;
 	output->text = read_memory_file(a.fd[1], a.output_start, &output->bytes);
 	output->errors = read_memory_file(a.fd[2], a.errors_copied, &error_bytes);

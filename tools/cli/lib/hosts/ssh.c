@@ -13,6 +13,8 @@
 #include "tools/cli/output.h"
 
 #define ANCESTORS_MAX 8
+#define QUOTE_TOKEN(token) #token
+#define QUOTE(macro) QUOTE_TOKEN(macro)
 /*
  * The login shell may be csh or fish, so it only starts a POSIX shell. The second script
  * ignores the loss of the connection, so that a step that has begun is completed.
@@ -25,7 +27,15 @@
 #define SKIP_SCRIPT "until [ \"$l\" = " SSH_INPUT_MARK " ]; do read -r l || break; done; "
 #define START_SCRIPT                                                            \
 	"export PATH=$PATH:" SSH_PATH "; cd /; umask 022; trap \"\" HUP PIPE; " \
-	"echo ringfence-start; exec env \"$@\""
+	"echo ringfence-start; %s exec env \"$@\""
+/*
+ * A release before 0.4.0 would ignore the context, and so run a step for a host that is no
+ * member. The test is part of the step, because each further login may need a password.
+ */
+#define RELEASE_SCRIPT                                                                         \
+	"case $(ringfence --version 2>&1 </dev/null) in \"ringfence 0.\"[123].*) exit " QUOTE( \
+		SSH_EXIT_OUTDATED) ";; "                                                       \
+				   "esac;"
 
 const char *hosts_ssh_option;
 static char control_directory[2][sizeof("/tmp/ringfence-ssh.XXXXXX")];
@@ -221,9 +231,6 @@ static void append_context(FILE *line)
 
 	context_set_remote(CONTEXT_SSH, hosts_ssh_option);
 	append_word(line, CONTEXT_VARIABLE, json_object_to_json_string(context));
-	for (const struct context_name *n = context_names; n->released; n++)
-		if (*json_row_text(context, n->key))
-			append_word(line, n->released, json_row_text(context, n->key));
 }
 
 void ssh_exec(const struct ssh_route *r, const char *ssh, const char *const *argv)
@@ -235,7 +242,8 @@ void ssh_exec(const struct ssh_route *r, const char *ssh, const char *const *arg
 	FILE *stream = check_alloc(open_memstream(&line, &bytes));
 
 	fprintf(stream, "/bin/sh -c '" LOGIN_SCRIPT "' sh /bin/sh -c '%s" START_SCRIPT "' sh",
-		sudo[r->sudo], *r->password ? SKIP_SCRIPT : "");
+		sudo[r->sudo], *r->password ? SKIP_SCRIPT : "",
+		strcmp(argv[0], "ringfence") ? "" : RELEASE_SCRIPT);
 	append_context(stream);
 	for (size_t i = 0; argv[i]; i++)
 		append_word(stream, "", argv[i]);

@@ -11,6 +11,8 @@
 /* The remote side prints these lines after the login, and just before the command as root. */
 #define SSH_LOGIN_LINE "ringfence-login\n"
 #define SSH_START_LINE "ringfence-start\n"
+/* The remote side exits with this status instead of running a release before 0.4.0. */
+#define SSH_EXIT_OUTDATED 128
 /*
  * This line follows a password, and the remote side discards its input up to it. Spaces pad it
  * to SSH_PASSWORD_BYTES, because sudo-rs up to 0.2.6 reads the password through a buffer of 8
@@ -18,7 +20,7 @@
  */
 #define SSH_INPUT_MARK "ringfence-input"
 #define SSH_PASSWORD_BYTES 9000
-/* Every step finds the programs of these directories. */
+/* These directories are appended to PATH for every step on another host. */
 #define SSH_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 /* One way to reach a host. A host keeps the first way that has worked. */

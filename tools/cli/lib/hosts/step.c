@@ -115,6 +115,12 @@ int host_report_failure(const struct host *host, int status, const char *action)
 						       : "the ssh login timed out",
 			    hosts_get_ssh_command(), host->name,
 			    ssh_can_prompt() ? "" : " without asking a question");
+	if (status == HOST_OUTDATED)
+		return fail(
+			RF_EXIT_UNREACHABLE,
+			"%s: Failed to %s, because that host has a release of ringfence before "
+			"0.4.0. Upgrade it as ringfence-upgrade(7) describes.",
+			host->name, action);
 	if (status == HOST_NOT_ROOT)
 		return fail(RF_EXIT_PERMISSION,
 			    "%s: Failed to %s, because the account is not root and sudo "

@@ -210,12 +210,6 @@ static int examine_all_hosts(const struct setup_request *r, struct host_list *ho
 
 	if (rc || r->is_removal || (rc = survey_merge(spec, hosts, survey)))
 		return rc;
-	/* An earlier release would reject the additional options. */
-	for (uint32_t i = 0; i < hosts->count; i++)
-		if (!survey[i]) {
-			spec->units.count = units;
-			spec->ids.count = ids;
-		}
 	if (spec->copies && spec->is_in_use)
 		note("Nothing is copied, because service %s already uses the volume.",
 		     spec->name);

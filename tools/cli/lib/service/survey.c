@@ -45,7 +45,7 @@ static int merge_units(struct service_spec *r, const struct host_list *hosts,
 {
 	const char *unit, *other;
 
-	for (size_t i = 0; survey[b] && (unit = get_survey_item(survey[a], "units", i)); i++) {
+	for (size_t i = 0; (unit = get_survey_item(survey[a], "units", i)); i++) {
 		size_t k = 0;
 
 		while ((other = get_survey_item(survey[b], "units", k)) && strcmp(other, unit))
@@ -70,11 +70,18 @@ int survey_merge(struct service_spec *r, const struct host_list *hosts,
 	const char *id;
 	int rc = 0;
 
+	for (uint32_t i = 0; i < hosts->count; i++)
+		if (!survey[i])
+			return fail(
+				RF_EXIT_BAD_DATA,
+				"%s: The result of the check is incomplete. Run the command "
+				"with --local --check there. No host was changed.",
+				hosts->host[i].name);
 	for (uint32_t i = 0; i < hosts->count; i++) {
 		if (json_row_number(survey[i], "in_use") ||
 		    (!source && hosts->host[i].is_local))
 			source = survey[i];
-		is_installed |= !survey[i] || json_row_number(survey[i], "installed");
+		is_installed |= json_row_number(survey[i], "installed");
 		for (uint32_t k = 0; !rc && k < hosts->count; k++)
 			rc = merge_units(r, hosts, survey, i, k);
 	}

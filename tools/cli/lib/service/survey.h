@@ -10,7 +10,7 @@ void survey_write(struct json_object *doc, const struct service_spec *r,
 		  const struct service *s, bool is_installed);
 /*
  * Compares the hosts, and adds the options that make them alike, which point into the surveys.
- * The survey of an earlier release is NULL. Returns an exit code.
+ * Returns an exit code.
  */
 int survey_merge(struct service_spec *r, const struct host_list *hosts,
 		 struct json_object *const *survey);
