@@ -30,20 +30,27 @@ int host_replace_file(const struct host *host, const struct host_file *file,
 		      uint32_t timeout_ms)
 {
 	/*
-	 * A broken connection looks like the end of the input, so the script checks the size.
-	 * An NBD server or a host with an earlier release has no `ringfence --sys`. There, the
-	 * script uses the one form for which GNU's and uutils' sync(1) call fdatasync(2).
+	 * This is no step of ringfence, because an NBD server need not have that program. The
+	 * arguments are the path, the size and the mode. A broken connection looks like the end
+	 * of the input, so the script checks the size. Without `ringfence --sys`, it uses the
+	 * one form for which GNU's and uutils' sync(1) call fdatasync(2).
 	 */
 	static const char script[] =
 		"flush='ringfence --sys fsync'; "
 		"ringfence --sys limit 1min true 2>/dev/null || flush='sync -d'; "
-		"mkdir -p \"$(dirname \"$1\")\"; f=$(readlink -f \"$1\"); new=$(mktemp "
-		"\"$f.XXXXXX\"); "
-		"trap 'rm -f \"$new\"' EXIT; cat >\"$new\"; [ $(wc -c <\"$new\") = $2 ]; "
-		"chmod $3 \"$new\"; [ ! -e \"$f\" ] || chown $(stat -c %u:%g \"$f\") \"$new\"; "
+		"mkdir -p \"$(dirname \"$1\")\"; "
+		"f=$(readlink -f \"$1\"); "
+		"new=$(mktemp \"$f.XXXXXX\"); "
+		"trap 'rm -f \"$new\"' EXIT; "
+		"cat >\"$new\"; "
+		"[ $(wc -c <\"$new\") = $2 ]; "
+		"chmod $3 \"$new\"; "
+		"[ ! -e \"$f\" ] || chown $(stat -c %u:%g \"$f\") \"$new\"; "
 		"[ \"$(sha256sum <\"$new\")\" = \"$(sha256sum 2>/dev/null <\"$f\")\" ] || "
 		"c=true; "
-		"$flush \"$new\"; mv -f \"$new\" \"$f\"; $flush \"${f%/*}/\"; "
+		"$flush \"$new\"; "
+		"mv -f \"$new\" \"$f\"; "
+		"$flush \"${f%/*}/\"; "
 		"echo \"{\\\"changed\\\": ${c:-false}}\"";
 	char bytes[24];
 	const struct host_command command = {
