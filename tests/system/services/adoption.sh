@@ -101,6 +101,21 @@ refusals() {
 	done
 }
 
+# A unit that a member starts moves too if any of its settings names the mount point. The member is no
+# umbrella, because its second command does the work.
+related_units() {
+	expect_exit 0 on "$HOST" sh -ec 'cd /run/systemd/system
+		printf "%s\n" [Unit] "Wants=argument.service variable.service other.service" [Service] Type=oneshot \
+			"ExecStart=/bin/echo begin" "ExecStart=/bin/sleep 1" >main.service
+		printf "%s\n" [Service] "ExecStart=/bin/ls --directory /srv/data/log" >argument.service
+		printf "%s\n" [Service] ExecStart=/bin/ls Environment=DATA=/srv/data >variable.service
+		printf "%s\n" [Service] "ExecStart=/bin/ls /srv/database /old/srv/data" >other.service
+		systemctl daemon-reload'
+	run "$HOST" 0 'also starts other.service, which does not move' setup service data --mount /srv/data --unit main --local --dry-run
+	expect_output 'starts argument.service, so both units run only on the leader'
+	expect_output 'starts variable.service, so both units run only on the leader'
+}
+
 # The leadership moves during the copy. No host may then serve the filesystem.
 interrupted_copy() {
 	local setup
@@ -261,7 +276,7 @@ expect_exit 0 on "$HOST" systemctl enable --now app.socket suite
 expect_exit 0 on "$OTHER" systemctl enable --now suite
 create_data
 original=$(describe_data) || lab_fail "the data is unreadable"
-for step in refusals interrupted_copy repetition broken_socket rejoin clean_move ${SLOW:+hung_takeover busy_filesystem} move_timeout \
+for step in related_units refusals interrupted_copy repetition broken_socket rejoin clean_move ${SLOW:+hung_takeover busy_filesystem} move_timeout \
 	unclean_move crash_behind_umbrella removal; do
 	$step
 	say "$SECONDS s: $step"
