@@ -83,7 +83,8 @@ server_restart() {
 }
 
 is_unprotected() {
-	! on "$OTHER" ringfence status --check
+	on "$OTHER" ringfence status --check >"$LAB/out" 2>&1
+	[ $? = 2 ] && grep -Eq 'app is DOWN\. NOT protected' "$LAB/out"
 }
 
 # fails_over COMMAND PATTERN: cause a fault, check the verdict, and then allow the failover.
