@@ -29,8 +29,8 @@ on_leader() {
 install_units() {
 	on "$1" sh -c 'cat >/usr/bin/record-stop; chmod +x /usr/bin/record-stop' <<-'END'
 		#!/bin/sh -e
-		touch /run/stopping
-		while [ -e /run/hold ]; do sleep 0.1; done
+		touch /run/stopping "/run/stopping-$1"
+		while [ -e /run/hold ] || [ -e "/run/hold-$1" ]; do sleep 0.1; done
 		ip -oneline address | grep -qF ' 192.0.2.20/'
 		echo "$1" >>/srv/wal/log
 	END
@@ -47,7 +47,7 @@ await_standby() {
 
 begin_round() {
 	await_standby
-	on_leader "rm -f /run/stopping /srv/wal/log; echo $((++ROUND)) >/srv/wal/log"
+	on_leader "rm -f /run/stopping* /srv/wal/log; echo $((++ROUND)) >/srv/wal/log"
 }
 
 # expect_log ENTRIES: check the entries that this round has added to the log, in any order.
@@ -76,35 +76,76 @@ expect_move_status() {
 	expect "the move has exited with $status: $(cat "$LAB/move")" [ $status = "$1" ]
 }
 
+has_state() {
+	[ "$(on "$HOST" systemctl is-active "$1")" = "$2" ]
+}
+
+has_ten_polls() {
+	[ "$(on "$HOST" cat /run/polls | wc -l)" -ge 10 ]
+}
+
+# release_stop NAME: let a held stop continue, once the generated steps have shown that they wait for it.
+release_stop() {
+	must 60 "the stop of $1 begins" on "$HOST" test -e "/run/stopping-$1"
+	on_leader ': >/run/polls'
+	must 60 "the steps wait for $1" has_ten_polls
+	on_leader "rm /run/hold-$1"
+}
+
 # The unit "own" depends only on the leadership, and "client" only on the daemon. The first takes longer
 # than the cutoff unit waits by itself. The unit "below" can stop only after the unmount. The script
 # must find both volumes and the address.
 shutdown() {
+	local cutoff_s=15
 	on "$HOST" sh -c 'mkdir -p /etc/ringfence/hooks.d/vol0; cd /etc/ringfence/hooks.d/vol0; cat >save; chmod +x save' <<-'END'
 		#!/bin/sh
 		# ringfence-events: pre-demote
-		sleep 2
-		mountpoint -q /srv/data && record-stop "hook-$RINGFENCE_REASON"
+		record-stop "hook-$RINGFENCE_REASON"
+		mountpoint -q /srv/data || echo unmounted >>/srv/wal/log
 	END
-	on_leader 'bound="-p BindsTo=ringfence-leader@vol0.target -p After=ringfence-leader@vol0.target"
-		systemd-run -u own $bound -p "ExecStop=sh -c \"sleep 25; record-stop own\"" sleep infinity
-		systemd-run -u client -p After=ringfenced.service -p "ExecStop=sh -c \"sleep 28; record-stop client\"" \
-			ringfence run vol0 sleep infinity
+	on "$HOST" install /dev/stdin /usr/local/bin/ringfence <<-'END'
+		#!/bin/sh
+		[ "$*" != '--sys stop-programs' ] || echo >>/run/polls
+		exec /usr/bin/ringfence "$@"
+	END
+	on "$HOST" install -D -m 644 /dev/stdin /run/systemd/system/ringfence-wal-cutoff.service.d/short.conf <<-END
+		[Service]
+		ExecStop=
+		ExecStop=/etc/ringfence/steps/device await wal $cutoff_s
+	END
+	on_leader 'systemctl daemon-reload
+		bound="-p BindsTo=ringfence-leader@vol0.target -p After=ringfence-leader@vol0.target"
+		systemd-run -u own $bound -p "ExecStop=record-stop own" sleep infinity
+		systemd-run -u client -p After=ringfenced.service -p "ExecStop=record-stop client" ringfence run vol0 sleep infinity
 		systemd-run -u below $bound -p Before=ringfence-log-mount.service sleep infinity
-		touch /run/hold
-		systemd-run -p DefaultDependencies=no sh -c "sleep 3; rm /run/hold"'
+		touch /run/hold-app /run/hold-own /run/hold-client /run/hold-hook-shutdown'
 	on "$HOST" systemctl reboot 2>/dev/null
+	release_stop app
+	must 30 "the cutoff unit waits" has_state ringfence-wal-cutoff deactivating
+	sleep $((cutoff_s + 2))
+	expect "the cutoff unit has not waited for the programs" has_state ringfence-wal-cutoff deactivating
+	release_stop own
+	must 30 "the unit has stopped" has_state own inactive
+	release_stop client
+	release_stop hook-shutdown
 	must 120 "host $HOST goes down" lab_has_exited "${MACHINE_PID[$HOST]}"
 	host_off "$HOST"
 	expect_move 'app client hook-shutdown own'
 	host_on "$OTHER"
-	expect_exit 0 on "$OTHER" rm /etc/ringfence/hooks.d/vol0/save
+	expect_exit 0 on "$OTHER" rm /etc/ringfence/hooks.d/vol0/save /usr/local/bin/ringfence
 }
 
-# No dependency of this unit leads to the leadership.
+# No dependency of this unit leads to the leadership, and systemd sees the mount only after the stop has begun.
 mount_user() {
+	on_leader 'grep -v " /srv/wal " /proc/1/mountinfo >/run/mountinfo; mount --bind /run/mountinfo /proc/1/mountinfo'
+	must 30 "systemd has forgotten the mount" on "$HOST" sh -c '[ "$(systemctl show -P LoadState srv-wal.mount)" = not-found ]'
 	on_leader 'systemd-run -u user -p RequiresMountsFor=/srv/wal -p "ExecStop=record-stop user" sleep infinity
-		ringfence --json move data'
+		systemctl show -P After user | grep -v srv-wal.mount
+		ringfence --json move data &
+		until [ -e /run/ringfence-hold-wal ]; do kill -0 $!; sleep 0.01; done
+		sleep 0.2 # A stop that did not wait for the mount unit has listed its units by now.
+		umount --lazy /proc/1/mountinfo
+		wait $!'
 	expect_output '"clean": *true'
 	expect_move 'app user'
 }
