@@ -12,10 +12,13 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/sysmacros.h>
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/mount_table.h"
+#include "daemon/lib/sys/process.h"
 #include "service_mount.h"
 
 #define MOUNT_PROBE_TIMEOUT_MS 500
@@ -51,49 +54,47 @@ bool service_mount_has_option(const char *list, const char *option)
 	return false;
 }
 
+struct mount_state {
+	dev_t device;
+	const char *path;
+	int mount_id; /* Identifies the last mount of the device on the path. */
+	enum mount_fault fault;
+};
+
+static int update_mount_state(void *state, struct libmnt_fs *fs)
+{
+	const char *type = mnt_fs_get_fstype(fs);
+	struct mount_state *s = state;
+
+	if (strcmp(mnt_fs_get_target(fs), s->path))
+		return 0;
+	if (mnt_fs_get_devno(fs) == s->device) {
+		/* After an error, newer kernels show "emergency_ro" instead of "ro"
+		 * (fs/ext4/super.c). */
+		const bool is_read_only = rf_mount_has_option(fs, "ro") ||
+					  rf_mount_has_option(fs, "emergency_ro");
+
+		s->mount_id = mnt_fs_get_id(fs);
+		s->fault = is_read_only ? MOUNT_READ_ONLY : MOUNT_NO_FAULT;
+	} else if (!s->fault && mnt_fs_get_parent_id(fs) == s->mount_id) {
+		/* FUSE and eCryptfs can be stacked on the directory that they use. */
+		if (strncmp(type, "fuse", 4) && strcmp(type, "ecryptfs"))
+			s->fault = MOUNT_HIDDEN;
+	}
+	return 0;
+}
+
 /* Reads the mounts of systemd, because the caller may have its own mount namespace. */
 static enum mount_fault read_mount_state(const char *number, const char *path)
 {
-	FILE *in = fopen("/proc/1/mountinfo", "re");
-	enum mount_fault fault = MOUNT_MISSING;
-	char *line = NULL, device[32], target[PATH_MAX];
-	size_t capacity = 0;
-	int end = 0, id, parent, mount_id = -1;
+	struct mount_state s = {.path = path, .fault = MOUNT_MISSING};
+	unsigned major, minor;
 
-	if (!in)
-		return MOUNT_NO_FAULT;
-	while (getline(&line, &capacity, in) > 0) {
-		if (sscanf(line, "%d %d %31s %*s %4095s%n", &id, &parent, device, target,
-			   &end) != 4)
-			continue;
-		if (strcmp(device, number)) {
-			/* FUSE and eCryptfs can be stacked on the directory that they use. */
-			if (!fault && !strcmp(target, path) && parent == mount_id &&
-			    !strstr(line, " - fuse") && !strstr(line, " - ecryptfs "))
-				fault = MOUNT_HIDDEN;
-			continue;
-		}
-		/*
-		 * mountinfo escapes whitespace and backslashes. If the mount point contains
-		 * any, only the device number is compared.
-		 */
-		if (strcmp(target, path) && !strpbrk(path, " \t\n\\"))
-			continue;
-		mount_id = id;
-		/*
-		 * After an error, newer kernels show "emergency_ro" instead of "ro"
-		 * (fs/ext4/super.c).
-		 */
-		fault = service_mount_has_option(line + end, "ro") ||
-					service_mount_has_option(line + end, "emergency_ro")
-				? MOUNT_READ_ONLY
-				: MOUNT_NO_FAULT;
-	}
-	if (!feof(in))
-		fault = MOUNT_NO_FAULT;
-	free(line);
-	fclose(in);
-	return fault;
+	if (sscanf(number, "%u:%u", &major, &minor) == 2)
+		s.device = makedev(major, minor);
+	return rf_mount_table_visit("/proc/1/mountinfo", update_mount_state, &s)
+		       ? MOUNT_NO_FAULT
+		       : s.fault;
 }
 
 static enum mount_fault probe_mount(const char *number, const char *directory)
@@ -150,13 +151,9 @@ static enum mount_fault run_mount_probe(typeof(probe_mount) *run, const char *nu
 
 	if (!probe || pipe2(result, O_CLOEXEC))
 		return MOUNT_NO_FAULT;
-	pid = fork();
+	/* A blocked child must not keep the sockets and the output of its parent open. */
+	pid = rf_fork(&(struct rf_child){.fds = RF_FDS(result[1]), .closes_other_fds = true});
 	if (!pid) {
-		/*
-		 * A blocked child must not keep the sockets and the output of its parent open.
-		 */
-		dup2(result[1], 0);
-		close_range(1, ~0u, 0);
 		fault = (unsigned char)run(number, directory);
 		_exit(write(0, &fault, 1) == 1 ? 0 : 1);
 	}
