@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/process.h"
 #include "relay.h"
 #include "ssh.h"
 #include "tools/cli/lib/disk/output_file.h"
@@ -178,7 +179,7 @@ static int start_session(struct json_object *step, char session[PATH_BYTES])
 	mkdir(DIRECTORY, 0700);
 	cancel_other_runs(run);
 	signal(SIGCHLD, SIG_IGN); /* A zombie would count as a live session. */
-	pid = fork();
+	pid = rf_fork(NULL);
 	snprintf(session, PATH_BYTES, "%s.%d", run, pid ?: getpid());
 	/* Both processes need the file at once, so each of them creates it. */
 	if (pid < 0 || close(creat(format_session_path(path, session, ""), 0600)))

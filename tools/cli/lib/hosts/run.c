@@ -12,11 +12,11 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/process.h"
 #include "daemon/service/systemd_bus.h"
 #include "daemon/lib/sys/pidfd.h"
 #include "daemon/lib/format/utf8.h"
@@ -33,7 +33,7 @@ struct attempt {
 	const struct host *host;
 	const struct host_command *command;
 	struct ssh_route *route; /* Is NULL on this host. */
-	int fd[3];
+	int fd[3];               /* RF_INHERIT (-1) selects the stream of this process. */
 	bool has_logged_in;
 	off_t output_start;  /* Offset of the command's own output; -1 = unknown. */
 	off_t errors_copied; /* The number of bytes of standard error that the user has seen. */
@@ -47,9 +47,9 @@ static void exec_locally(const char *const *argv)
 
 	setenv("RINGFENCE_SOCKET", tool.socket, 1);
 	if (strcmp(argv[0], "ringfence"))
-		execvp(argv[0], (char *const *)argv);
+		rf_exec(argv[0], (char *const *)argv);
 	else if (realpath("/proc/self/exe", self))
-		execv(self, (char *const *)argv);
+		rf_exec(self, (char *const *)argv);
 }
 
 static pid_t start_attempt(const struct attempt *a)
@@ -58,15 +58,12 @@ static pid_t start_attempt(const struct attempt *a)
 	pid_t pid;
 
 	fflush(stdout);
-	pid = fork();
+	pid = rf_fork(&(struct rf_child){.death_signal = SIGTERM,
+					 .fds = RF_FDS(a->fd[0], a->fd[1], a->fd[2])});
 	if (pid < 0)
 		exit(fail(RF_EXIT_AGAIN, "Failed to start a child process: %m"));
 	if (pid)
 		return pid;
-	prctl(PR_SET_PDEATHSIG, SIGTERM);
-	for (int i = 0; i < 3; i++)
-		if (a->fd[i] >= 0 && dup2(a->fd[i], i) < 0)
-			_exit(fail(RF_EXIT_AGAIN, "Failed to redirect a standard stream: %m"));
 	if (ssh)
 		ssh_exec(a->route, ssh, a->command->argv);
 	else

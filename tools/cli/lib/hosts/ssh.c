@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/process.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "ssh.h"
 #include "tools/cli/output.h"
@@ -237,6 +238,7 @@ void ssh_exec(const struct ssh_route *r, const char *ssh, const char *const *arg
 {
 	static const char *const sudo[] = {"sudo -n", "sudo -k -S -p \"\"", ""};
 	const size_t length = strlen(r->host);
+	const char *host;
 	char *line = NULL;
 	size_t bytes;
 	FILE *stream = check_alloc(open_memstream(&line, &bytes));
@@ -256,8 +258,8 @@ void ssh_exec(const struct ssh_route *r, const char *ssh, const char *const *arg
 	if (r->user == LOGIN_SUDO_USER && !become_sudo_user())
 		return;
 	/* ssh does not accept the brackets around an IPv6 address. */
-	execlp("sh", "sh", "-c", "eval \"exec $1\" '\"$2\" \"$3\"'", "sh", ssh,
-	       *r->host == '[' && r->host[length - 1] == ']' ? strndup(r->host + 1, length - 2)
-							     : r->host,
-	       line, (char *)NULL);
+	host = *r->host == '[' && r->host[length - 1] == ']' ? strndup(r->host + 1, length - 2)
+							     : r->host;
+	rf_exec("sh", (char *const *)HOST_ARGV("sh", "-c", "eval \"exec $1\" '\"$2\" \"$3\"'",
+					       "sh", ssh, host, line));
 }
