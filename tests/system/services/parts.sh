@@ -9,10 +9,6 @@
 
 app=(ringfence setup service app --mount /srv/app --address 192.0.2.20/24 --address fd99::20/64)
 
-on_leader() {
-	expect_exit 0 on "$HOST" sh -ec "$1"
-}
-
 has_addresses() {
 	[ "$(on "$HOST" ip -o address | grep -cE ' (192.0.2.20|fd99::20)/')" = "$1" ]
 }
@@ -84,7 +80,7 @@ server_restart() {
 
 is_unprotected() {
 	on "$OTHER" ringfence status --check >"$LAB/out" 2>&1
-	[ $? = 2 ] && grep -Eq 'app is DOWN\. NOT protected' "$LAB/out"
+	[ $? = 2 ] && grep -qF 'CRITICAL: app is DOWN. NOT protected: ' "$LAB/out"
 }
 
 # fails_over COMMAND PATTERN: cause a fault, check the verdict, and then allow the failover.

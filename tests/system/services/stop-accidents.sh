@@ -22,10 +22,6 @@ hosts_add_disks() {
 	LAB_TARGET_PARAMS=volume=wal:$LAB_DEV
 }
 
-on_leader() {
-	expect_exit 0 on "$HOST" sh -ec "$1"
-}
-
 install_units() {
 	on "$1" sh -c 'cat >/usr/bin/record-stop; chmod +x /usr/bin/record-stop' <<-'END'
 		#!/bin/sh -e
@@ -61,19 +57,6 @@ expect_log() {
 expect_move() {
 	HOST=$OTHER OTHER=$((3 - OTHER))
 	expect_log "$1"
-}
-
-start_held_move() {
-	on_leader 'touch /run/hold'
-	on "$HOST" sh -c 'ringfence move data & echo $! >/run/move.pid; wait $!' >"$LAB/move" 2>&1 &
-	MOVE=$!
-	must 30 "the stop begins" on "$HOST" test -e /run/stopping
-}
-
-expect_move_status() {
-	wait "$MOVE"
-	local status=$?
-	expect "the move has exited with $status: $(cat "$LAB/move")" [ $status = "$1" ]
 }
 
 has_state() {
@@ -196,7 +179,7 @@ has_stop_processes() {
 
 # The daemon must not wait for the 20 s after which it replaces a silent process.
 killed_stop_process() {
-	start_held_move
+	start_held_move "$HOST"
 	must 30 "each volume has a stop process" has_stop_processes 2
 	on_leader "pids=\$($LIST_STOP_PROCESSES)"'; kill -KILL $pids; for pid in $pids; do while [ -e /proc/$pid ]; do sleep 0.1; done; done'
 	must 10 "the stop processes are replaced" has_stop_processes 2
@@ -207,7 +190,7 @@ killed_stop_process() {
 
 # The command asks for the result only after its host has been elected again.
 paused_standby() {
-	start_held_move
+	start_held_move "$HOST"
 	expect_exit 0 on "$OTHER" ringfence pause
 	on_leader 'kill -STOP $(cat /run/move.pid); rm /run/stopping /run/hold'
 	must 60 "the leader runs the service again" status_says "$HOST" '^data runs on'
