@@ -10,9 +10,6 @@
 
 /* An acquisition can wait for an eviction, so some operations are reserved for releases. */
 #define ACQUISITIONS_MAX (RF_CORE_LOCK_REQUESTS - 2)
-/* A client of release 0.2.0 repeats its request without a limit. This is its longest pause.
- */
-#define REPEATED_WAIT_MS 512u
 /* A waiter that has not read a probe for this time is passed over (rule LOCK_OFFER). */
 #define PROBE_NS (2000 * RF_MS_NS)
 /* No event reports that a row was read, so an offer is polled, at first after this time. */
@@ -451,8 +448,6 @@ void rf_arbiter_enqueue(struct rf_arbiter *a, uint32_t client, const struct rf_c
 				     .is_probed = q->node & RF_CTL_PROBED,
 				     .epoch = q->epoch,
 				     .lock = *lock};
-	if (!lock->wait_ms && lock->flags & RF_CTL_LOCK_WAIT)
-		w->lock.wait_ms = REPEATED_WAIT_MS;
 	TAILQ_INSERT_TAIL(&a->queue, w, link);
 }
 

@@ -351,6 +351,7 @@ static void release_interrupts_a_wait_for_another_host(void **state)
 static void abandoned_wait_is_cancelled(void **state)
 {
 	(void)state;
+	wait_ms = UINT32_MAX;
 	assert_int_equal(request(CLIENT, 1, 0, RF_MODE_SHARED, RF_CTL_LOCK_WAIT), PENDING);
 	block(0);
 	assert_int_equal(arbiter.operations, 1);

@@ -503,8 +503,7 @@ static int flush_devices(struct ringfence_pool *s, const struct rf_lun_release *
 
 /*
  * Sends a LOCK request. If `waits` is true, the daemon queues it until `until_ns`. A daemon
- * whose control socket is nearly full refuses that, and a daemon of an earlier release reports
- * the conflict at once. The request is then repeated.
+ * whose control socket is nearly full refuses that. The request is then repeated.
  */
 static int call_until_free(struct ringfence_pool *s, struct rfl_pool_call *c, bool waits,
 			   uint64_t until_ns, struct ringfence_failure *cause)
