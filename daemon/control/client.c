@@ -53,10 +53,6 @@ bool rf_client_send_row(void *client, void *row, size_t bytes)
 
 	h->magic = RF_CTL_MAGIC;
 	h->version = RF_CTL_VERSION;
-	if (h->kind == RF_CTL_ROW_VALUE && !k->wants_values)
-		return !k->is_disconnected;
-	if (h->kind == RF_CTL_ROW_VOLUME && !k->wants_full_rows)
-		bytes = RF_CTL_VOLUME_FIRST_BYTES;
 	if (k->is_disconnected || rf_client_send(k, row, bytes) < 0) {
 		k->is_disconnected = true;
 		return false;
@@ -65,9 +61,14 @@ bool rf_client_send_row(void *client, void *row, size_t bytes)
 	return true;
 }
 
-static void set_client_epoll_events(struct rf_control *c, struct client *k, uint32_t events)
+void rf_client_update_events(struct rf_control *c, struct client *k)
 {
-	struct epoll_event e = {.events = events, .data.u32 = (uint32_t)(k - c->client)};
+	struct epoll_event e = {.events = k->is_writable         ? 0
+					  : k->stream            ? EPOLLOUT
+					  : k->has_pending_event ? EPOLLIN | EPOLLOUT
+					  : k->is_deferred       ? 0
+								 : EPOLLIN,
+				.data.u32 = (uint32_t)(k - c->client)};
 
 	epoll_ctl(c->epoll, EPOLL_CTL_MOD, k->fd, &e);
 }
@@ -80,10 +81,7 @@ void rf_client_flush_pending(struct rf_control *c, struct client *k)
 
 	k->has_pending_event = r == -EAGAIN;
 	rf_client_save_checkpoint(c, k);
-	set_client_epoll_events(c, k,
-				k->has_pending_event ? EPOLLIN | EPOLLOUT
-				: k->is_deferred     ? 0
-						     : EPOLLIN);
+	rf_client_update_events(c, k);
 }
 
 void rf_control_arm_timer(struct rf_control *c)

@@ -6,6 +6,9 @@
 #include "server.h"
 #include "listen.h"
 
+/* Size of the send buffer of a client socket. It holds any reply that is not streamed. */
+#define RF_CLIENT_BUFFER_BYTES (4 << 20)
+
 /* Orders the clients that keep a connection for long. A client can displace a lower rank. */
 enum rf_client_rank {
 	RF_RANK_WAITER = 1, /* A LOCK request that waits in the queue of its lock. */
@@ -26,18 +29,10 @@ struct client {
 	uint64_t last_request_ns;
 	uint32_t lost_events, rows;
 	bool is_disconnected; /* A send failed permanently, so the connection will be closed. */
-	/*
-	 * True if the client asked for complete volume rows in status replies
-	 * (RF_CTL_WHOLE_ROWS). Other clients receive only the first RF_CTL_VOLUME_FIRST_BYTES
-	 * of each row.
-	 */
-	bool wants_full_rows;
-	/*
-	 * True if the client's last status request also asked for the status values that have
-	 * no field in the fixed-size rows (RF_CTL_WITH_VALUES). They are sent as key-value
-	 * pairs.
-	 */
-	bool wants_values;
+	/* The producer of the reply that is being streamed, or NULL, and its next step. */
+	rf_control_step_fn *stream;
+	uint32_t step;
+	bool is_writable; /* The socket has room for that step, which awaits its turn. */
 	/*
 	 * The type of the client's request that has not been answered yet, or 0 if there is
 	 * none.
@@ -105,6 +100,7 @@ struct rf_control {
 	 */
 	char path[RF_LISTEN_PATH_BYTES];
 	uint64_t sequence;
+	uint32_t last_streamed; /* Index of the client that got the last step of a reply. */
 	struct client client[RF_CONTROL_CLIENTS_MAX];
 	struct { /* The request that is being served, with its payload. */
 		struct rf_ctl_request q;
@@ -155,6 +151,17 @@ int rf_client_find_volume(struct rf_control *c, struct client *k,
 /* Mark a request as pending and start its timeout. A timeout_ms of 0 means no timeout. */
 void rf_client_start_wait(struct rf_control *c, struct client *k,
 			  const struct rf_ctl_request *q, int volume);
+
+/* Select the epoll events that the server awaits in the client's current state. */
+void rf_client_update_events(struct rf_control *c, struct client *k);
+
+/* ---- stream.c ---- */
+
+/* Begin a streamed reply. The server reads no further request until the reply has ended. */
+void rf_client_start_stream(struct rf_control *c, struct client *k, rf_control_step_fn *stream);
+/* Send a step, or the end of the reply, to the next writable client. Returns false if there is
+ * none. */
+bool rf_control_continue_stream(struct rf_control *c);
 
 /* ---- saved_clients.c ---- */
 

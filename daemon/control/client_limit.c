@@ -16,8 +16,6 @@
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/helper.h"
 
-/* Size of the send buffer of each client socket. It holds a complete status reply. */
-#define SEND_BUFFER_BYTES (4 << 20)
 /* This number of connections is reserved for root. */
 #define ROOT_RESERVED_SLOTS 8u
 /* This number of connections is never used by subscribers and pending pool requests together.
@@ -217,7 +215,7 @@ void rf_client_accept(struct rf_control *c)
 				      "Try again later.");
 		return;
 	}
-	rf_packet_set_buffer(fd, SEND_BUFFER_BYTES);
+	rf_packet_set_buffer(fd, RF_CLIENT_BUFFER_BYTES);
 	memset(k, 0, sizeof(*k));
 	k->fd = fd;
 	k->is_root = root;

@@ -37,6 +37,15 @@ static void serve_watch(struct rf_control *c, struct client *k, const struct rf_
 	rf_client_send_done(k, RF_EXIT_YES, "%s", "");
 }
 
+/* Returns the ID of the process that opened the connection, or 0 if it is unknown. */
+static pid_t get_client_process(const struct client *k)
+{
+	struct ucred peer = {0};
+
+	getsockopt(k->fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)});
+	return peer.pid;
+}
+
 /*
  * Makes the client's process the owner of the daemon's socket, for rf_control_kill_clients().
  * Unlike a stored ID, the owner survives a restart of the daemon, and is 0 after the process
@@ -45,10 +54,7 @@ static void serve_watch(struct rf_control *c, struct client *k, const struct rf_
  */
 static void record_client_process(const struct client *k)
 {
-	struct ucred peer = {0};
-
-	if (!getsockopt(k->fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)}))
-		fcntl(k->fd, F_SETOWN, peer.pid);
+	fcntl(k->fd, F_SETOWN, get_client_process(k));
 }
 
 static void serve_run(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
@@ -88,12 +94,10 @@ static void serve_quiet(struct rf_control *c, struct client *k, const struct rf_
 static void send_obstacles(struct rf_control *c, struct client *k, uint32_t volume,
 			   uint32_t node)
 {
-	struct rf_ctl_value row = {.h.kind = RF_CTL_ROW_VALUE,
-				   .row_kind = RF_CTL_ROW_NODE,
-				   .index = node,
-				   .is_known = 1,
-				   .number = c->ops.get_obstacles(c->ops.ctx, volume, node),
-				   .key = "obstacles"};
+	struct rf_ctl_obstacles row = {.h.kind = RF_CTL_ROW_OBSTACLES,
+				       .node = node,
+				       .obstacles =
+					       c->ops.get_obstacles(c->ops.ctx, volume, node)};
 
 	rf_client_send_row(k, &row, sizeof(row));
 }
@@ -124,8 +128,7 @@ static void serve_resign_or_handover(struct rf_control *c, struct client *k,
 	else
 		code = c->ops.check_handover_target(c->ops.ctx, (uint32_t)v,
 						    q->verb == RF_CTL_RESIGN ? 0 : node, text);
-	k->wants_values = is_check && q->epoch == RF_CTL_WITH_VALUES;
-	if (k->wants_values)
+	if (is_check)
 		send_obstacles(c, k, (uint32_t)v, node);
 	if (code || is_check) {
 		rf_client_send_done(k, code, "%s", text);
@@ -212,41 +215,57 @@ static void serve_reload(struct rf_control *c, struct client *k, const struct rf
 		rf_client_start_wait(c, k, q, 0);
 }
 
-static void serve_status(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
-{
-	int v = q->verb == RF_CTL_FENCES ? RF_CONTROL_FENCES : -1;
-
-	k->wants_full_rows = q->node == RF_CTL_WHOLE_ROWS;
-	k->wants_values = q->epoch == RF_CTL_WITH_VALUES;
-	if (q->verb == RF_CTL_VOLUME) {
-		v = rf_client_find_volume(c, k, q);
-		if (v < 0)
-			return;
-	}
-	c->ops.status(c->ops.ctx, v, rf_client_send_row, k);
-	if (!k->is_disconnected)
-		rf_client_send_done(k, RF_EXIT_YES, "%s", "");
-}
-
-static void serve_rows(const struct rf_control *c, struct client *k, rf_control_rows_fn *rows)
-{
-	if (rows)
-		rows(c->ops.ctx, rf_client_send_row, k);
-	if (!k->is_disconnected)
-		rf_client_send_done(k, RF_EXIT_YES, "%s", "");
-}
-
-static void serve_devices(struct rf_control *c, struct client *k,
-			  const struct rf_ctl_request *q)
+static void serve_volume_rows(struct rf_control *c, struct client *k,
+			      const struct rf_ctl_request *q, rf_control_volume_fn *rows)
 {
 	int v = rf_client_find_volume(c, k, q);
 
 	if (v < 0)
 		return;
-	if (c->ops.devices)
-		c->ops.devices(c->ops.ctx, (uint32_t)v, rf_client_send_row, k);
+	if (rows)
+		rows(c->ops.ctx, (uint32_t)v, rf_client_send_row, k);
 	if (!k->is_disconnected)
 		rf_client_send_done(k, RF_EXIT_YES, "%s", "");
+}
+
+static void serve_status(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
+{
+	if (*q->volume)
+		serve_volume_rows(c, k, q, c->ops.volume_status);
+	else
+		rf_client_start_stream(c, k, c->ops.status);
+}
+
+/* Returns true if the client's process has registered with RF_CTL_RUN on another connection. */
+static bool is_run_process(const struct rf_control *c, const struct client *k)
+{
+	const pid_t pid = get_client_process(k);
+
+	for (const struct client *o = c->client; o < c->client + RF_CONTROL_CLIENTS_MAX; o++)
+		if (o->fd >= 0 && o->run && get_client_process(o) == pid)
+			return true;
+	return false;
+}
+
+/*
+ * Returns true for a request with which a command of release 0.4.0 expects the whole status, so
+ * that it would print the reserved fields of the rows. Its `ringfence run` sends such a request
+ * when a standby becomes the leader, possibly long after an upgrade, but reads no reserved
+ * field.
+ */
+static bool expects_status_rows(const struct rf_control *c, const struct client *k,
+				const struct rf_ctl_request *q)
+{
+	return (q->verb == RF_CTL_CLUSTER || q->verb == RF_CTL_VOLUME) && q->epoch &&
+	       !is_run_process(c, k);
+}
+
+static void reject_outdated_request(struct client *k)
+{
+	rf_client_send_done(
+		k, RF_EXIT_BAD_VALUE,
+		"This program is older than ringfenced, which no longer supports its "
+		"request. Upgrade ringfence, and start the program again.");
 }
 
 const char *rf_request_validate(const struct rf_ctl_request *q, ssize_t n)
@@ -273,49 +292,29 @@ const char *rf_request_validate(const struct rf_ctl_request *q, ssize_t n)
 static bool is_read_only_verb(uint32_t verb)
 {
 	return verb == RF_CTL_STATUS || verb == RF_CTL_VOLUME || verb == RF_CTL_WATCH ||
-	       verb == RF_CTL_WORK_LIST || verb == RF_CTL_METRICS || verb == RF_CTL_DAMAGE ||
-	       verb == RF_CTL_FENCES || verb == RF_CTL_KEYS || verb == RF_CTL_DEVICES ||
-	       verb == RF_CTL_POOLS || verb == RF_CTL_HOLDERS || verb == RF_CTL_CHECK_HANDOVER;
+	       verb == RF_CTL_WORK_LIST || verb == RF_CTL_METRICS || verb == RF_CTL_CLUSTER ||
+	       verb == RF_CTL_DEVICES || verb == RF_CTL_POOLS || verb == RF_CTL_HOLDERS ||
+	       verb == RF_CTL_CHECK_HANDOVER;
 }
 
-void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ctl_request *q,
-		      size_t data_bytes)
+static void dispatch_request(struct rf_control *c, struct client *k,
+			     const struct rf_ctl_request *q, size_t data_bytes)
 {
-	if (!k->is_root && !is_read_only_verb(q->verb)) {
-		rf_client_send_done(
-			k, RF_EXIT_PERMISSION,
-			"Permission denied: only root may run this command. Use sudo.");
-		return;
-	}
-	if (k->waiting_verb || ((k->watch || k->run) && q->verb != RF_CTL_QUIET)) {
-		rf_client_send_done(k, RF_EXIT_BAD_VALUE,
-				    "This connection already has a pending request or a "
-				    "subscription. Open another connection.");
-		k->is_disconnected = true;
-		return;
-	}
-	k->is_single_use = rf_verb_uses_pool(q->verb) || q->verb == RF_CTL_VOLUME;
-	if (rf_verb_uses_state(q->verb)) {
-		rf_client_serve_state_request(c, k, q, data_bytes);
-		return;
-	}
 	switch (q->verb) {
 	case RF_CTL_STATUS:
-	case RF_CTL_VOLUME:
-	case RF_CTL_FENCES:
 		serve_status(c, k, q);
 		break;
+	case RF_CTL_CLUSTER:
+		rf_client_start_stream(c, k, c->ops.cluster);
+		break;
 	case RF_CTL_METRICS:
-		serve_rows(c, k, c->ops.metrics);
+		rf_client_start_stream(c, k, c->ops.metrics);
 		break;
-	case RF_CTL_DAMAGE:
-		serve_rows(c, k, c->ops.damage);
-		break;
-	case RF_CTL_KEYS:
-		serve_rows(c, k, c->ops.keys);
+	case RF_CTL_VOLUME:
+		serve_volume_rows(c, k, q, c->ops.lease);
 		break;
 	case RF_CTL_DEVICES:
-		serve_devices(c, k, q);
+		serve_volume_rows(c, k, q, c->ops.devices);
 		break;
 	case RF_CTL_WATCH:
 		serve_watch(c, k, q);
@@ -346,8 +345,35 @@ void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ct
 		serve_pause(c, k, q);
 		break;
 	default:
-		if (q->verb == RF_CTL_POOLS || rf_client_admit(c, k))
+		if (!rf_verb_uses_pool(q->verb))
+			reject_outdated_request(k);
+		else if (q->verb == RF_CTL_POOLS || rf_client_admit(c, k))
 			rf_client_serve_pool_request(c, k, q, data_bytes);
 		break;
 	}
+}
+
+void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ctl_request *q,
+		      size_t data_bytes)
+{
+	if (!k->is_root && !is_read_only_verb(q->verb)) {
+		rf_client_send_done(
+			k, RF_EXIT_PERMISSION,
+			"Permission denied: only root may run this command. Use sudo.");
+		return;
+	}
+	if (k->waiting_verb || ((k->watch || k->run) && q->verb != RF_CTL_QUIET)) {
+		rf_client_send_done(k, RF_EXIT_BAD_VALUE,
+				    "This connection already has a pending request or a "
+				    "subscription. Open another connection.");
+		k->is_disconnected = true;
+		return;
+	}
+	k->is_single_use = rf_verb_uses_pool(q->verb) || q->verb == RF_CTL_VOLUME;
+	if (expects_status_rows(c, k, q))
+		reject_outdated_request(k);
+	else if (rf_verb_uses_state(q->verb))
+		rf_client_serve_state_request(c, k, q, data_bytes);
+	else
+		dispatch_request(c, k, q, data_bytes);
 }

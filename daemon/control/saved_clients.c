@@ -10,6 +10,8 @@
 #include "client.h"
 #include "daemon/lib/sys/clock.h"
 
+#define RECENT_STREAM_NS 1000000000ull
+
 static void save_client(struct rf_control *c, const struct client *k, bool survives)
 {
 	struct rf_client_checkpoint *s = &c->ops.checkpoint->client[k - c->client];
@@ -40,10 +42,17 @@ void rf_client_save_checkpoint(struct rf_control *c, const struct client *k)
 		save_client(c, k, k->watch || k->run);
 }
 
+/* A restart closes a connection in the middle of its reply, so it waits for a prompt reader. */
+static bool has_recent_stream(const struct client *k)
+{
+	return k->stream && rf_boot_ns() - k->last_request_ns < RECENT_STREAM_NS;
+}
+
 bool rf_control_is_idle(const struct rf_control *c)
 {
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
-		if (c->client[i].fd >= 0 && c->client[i].waiting_verb)
+		if (c->client[i].fd >= 0 &&
+		    (c->client[i].waiting_verb || has_recent_stream(&c->client[i])))
 			return false;
 	return true;
 }
@@ -51,7 +60,8 @@ bool rf_control_is_idle(const struct rf_control *c)
 void rf_control_save_all_clients(struct rf_control *c)
 {
 	for (const struct client *k = c->client; k < c->client + RF_CONTROL_CLIENTS_MAX; k++)
-		save_client(c, k, k->run || (!k->waiting_verb && !k->is_disconnected));
+		save_client(c, k,
+			    k->run || (!k->waiting_verb && !k->stream && !k->is_disconnected));
 }
 
 static int restore_client(struct rf_control *c, uint32_t i, struct rf_client_checkpoint s)

@@ -4,7 +4,8 @@
  * is full, the result depends on the packet:
  * - An ordinary event is dropped and counted.
  * - An event that starts or stops the command of `ringfence run` is retried later.
- * - If a reply cannot be sent, the client is disconnected.
+ * - A streamed reply continues when the client has read its earlier rows (stream.c).
+ * - If another reply cannot be sent, the client is disconnected.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -27,6 +28,8 @@
  * monopolize the event loop.
  */
 #define PACKETS_PER_TURN 8
+/* A dispatch produces at most this many steps of streamed replies. Other requests go first. */
+#define STEPS_PER_DISPATCH 4
 #define TAG_LISTEN RF_CONTROL_CLIENTS_MAX
 #define TAG_TIMER (TAG_LISTEN + 1)
 #define TAG_WAKE (TAG_LISTEN + 2)
@@ -78,8 +81,9 @@ static void expire_waiting_clients(struct rf_control *c)
 
 static void read_client_requests(struct rf_control *c, struct client *k)
 {
-	for (int i = 0;
-	     i < PACKETS_PER_TURN && !k->is_disconnected && !rf_client_must_defer(c, k); i++) {
+	for (int i = 0; i < PACKETS_PER_TURN && !k->is_disconnected && !k->stream &&
+			!rf_client_must_defer(c, k);
+	     i++) {
 		struct rf_ctl_request *q = &c->request.q;
 		const char *problem;
 		ssize_t n;
@@ -112,6 +116,12 @@ static void handle_client_events(struct rf_control *c, struct client *k, uint32_
 {
 	if (k->fd < 0)
 		return; /* Ignore epoll events for a connection that has just been closed. */
+	if (k->stream) {
+		k->is_disconnected |= (events & (EPOLLHUP | EPOLLERR)) != 0;
+		k->is_writable = true;
+		rf_client_update_events(c, k);
+		return;
+	}
 	if (events & EPOLLOUT)
 		rf_client_flush_pending(c, k);
 	if (k->is_deferred)
@@ -166,12 +176,14 @@ static bool poll_control_once(struct rf_control *c)
  */
 void rf_control_dispatch(struct rf_control *c)
 {
-	int turns = TURNS_MAX;
+	int turns = TURNS_MAX, steps = STEPS_PER_DISPATCH;
 
-	while (turns && poll_control_once(c))
-		turns--;
+	do {
+		while (turns && poll_control_once(c))
+			turns--;
+	} while (rf_control_continue_stream(c) && --steps);
 	rf_control_report_quiet(c);
-	if (!turns)
+	if (!turns || !steps)
 		rf_control_wake(c);
 }
 

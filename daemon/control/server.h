@@ -37,8 +37,15 @@ struct rf_control;
 
 /* Send one row of a reply. Returns false if the client has disconnected or does not read. */
 typedef bool (*rf_control_row_fn)(void *client, void *row, size_t bytes);
-/* Produce all rows of a reply by calling `row` once for each. */
-typedef void rf_control_rows_fn(void *ctx, rf_control_row_fn row, void *client);
+/*
+ * Produce the rows of step `step` of a streamed reply. The steps count from 0, and the event
+ * loop runs between them. A step sends at most about 200 small rows. Returns false, without
+ * sending rows, after the last step.
+ */
+typedef bool rf_control_step_fn(void *ctx, uint32_t step, rf_control_row_fn row, void *client);
+/* Produce the rows of a short reply about one volume. */
+typedef void rf_control_volume_fn(void *ctx, uint32_t volume, rf_control_row_fn row,
+				  void *client);
 
 struct rf_control_role_info {
 	enum rf_role role;
@@ -108,12 +115,13 @@ struct rf_control_ops {
 			 char text[RF_CTL_TEXT_BYTES]);
 	/* Answer RF_CTL_LEAVE with an exit code. The callback is optional. */
 	uint32_t (*leave)(void *ctx);
+	/* Answer RF_CTL_STATUS for the whole daemon, RF_CTL_CLUSTER and RF_CTL_METRICS. */
+	rf_control_step_fn *status, *cluster, *metrics;
 	/*
-	 * Send the reply to a status request, as a series of rows. `volume` selects the
-	 * content: a volume index for that volume, -1 for the complete status, or
-	 * RF_CONTROL_FENCES for the state of the fences.
+	 * Answer RF_CTL_STATUS for one volume, RF_CTL_VOLUME and RF_CTL_DEVICES. A NULL
+	 * callback produces an empty reply.
 	 */
-	void (*status)(void *ctx, int volume, rf_control_row_fn row, void *client);
+	rf_control_volume_fn *volume_status, *lease, *devices;
 	/*
 	 * Execute an administrative request. Returns 0 or -errno. For RESIGN and HANDOVER, an
 	 * error means that the request was refused. PAUSE and RESUME always take effect. For
@@ -153,19 +161,6 @@ struct rf_control_ops {
 	 */
 	int (*reload)(void *ctx);
 	/*
-	 * These callbacks answer three requests:
-	 * - `metrics` sends the daemon's metrics.
-	 * - `damage` lists the corrupt records on the quorum disks.
-	 * - `keys` lists the cluster keys, and the nodes that use a different key.
-	 * A NULL callback produces an empty reply.
-	 */
-	rf_control_rows_fn *metrics, *damage, *keys;
-	/*
-	 * Send one reply row for each data device of a volume. A NULL callback produces an
-	 * empty reply.
-	 */
-	void (*devices)(void *ctx, uint32_t volume, rf_control_row_fn row, void *client);
-	/*
 	 * The next five callbacks serve pools. They identify a connection by an index below
 	 * RF_CONTROL_CLIENTS_MAX, and are NULL while the daemon waits for its storage.
 	 *
@@ -195,7 +190,6 @@ struct rf_control_ops {
 };
 
 #define RF_CONTROL_PENDING UINT32_MAX
-#define RF_CONTROL_FENCES (-2)
 
 /*
  * Create the control socket (mode 0660, group `gid`) and its directory (mode 0755). A `gid` of
@@ -292,7 +286,8 @@ void rf_control_restore_session(struct rf_control *control, uint32_t client, uin
 
 /* ---- daemon restart (saved_clients.c) ---- */
 
-/* Return true if no client is waiting for a reply. */
+/* Return true if no client is waiting for a reply. A client that reads slowly does not count.
+ */
 bool rf_control_is_idle(const struct rf_control *control);
 /*
  * Save the clients immediately before the daemon exits for a restart. Besides subscribers, this

@@ -6,6 +6,7 @@
 
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/log/log.h"
+#include "daemon/control/status.h"
 #include "key_mismatch.h"
 
 /*
@@ -298,17 +299,14 @@ bool rf_key_mismatch_is_recent(const struct area_state *p, uint32_t node)
 	       !is_peer_heard(p, node);
 }
 
-static bool send_local_key_rows(const struct daemon *d, rf_control_row_fn row, void *client)
+void rf_key_send_own_keys(struct rf_value_writer *w, const struct daemon *d)
 {
 	for (unsigned i = 0; i < d->keys->count; i++) {
-		struct rf_ctl_key r = {.h = {RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_ROW_KEY},
-				       .id = d->keys->key[i].id};
+		struct rf_key_status key = {.id = d->keys->key[i].id};
 
-		rf_key_print(r.print, &d->keys->key[i]);
-		if (!row(client, &r, sizeof(r)))
-			return false;
+		rf_key_print(key.print, &d->keys->key[i]);
+		rf_status_send_key(w, &key);
 	}
-	return true;
 }
 
 /*
@@ -327,30 +325,26 @@ static bool is_mismatch_active(const struct area_state *p, uint32_t node,
 	       (kind == MISMATCH_FOREIGN_SENDER || !is_peer_heard(p, node));
 }
 
-void rf_key_mismatch_send_rows(void *daemon, rf_control_row_fn row, void *client)
+void rf_key_mismatch_send_nodes(struct rf_value_writer *w, const struct area_state *p)
 {
-	const struct daemon *d = daemon;
-	uint64_t now = rf_loop_clock_ns();
+	const uint64_t now = rf_loop_clock_ns();
 
-	if (!send_local_key_rows(d, row, client))
-		return;
-	for (uint32_t a = 0; a < d->areas; a++)
-		for (uint32_t n = 1; n <= d->area_state[a]->area.super.id.nodes; n++) {
-			const struct peer_mismatch *s = &mismatches[a][n];
-			struct rf_ctl_key r = {
-				.h = {RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_ROW_KEY},
-				.area = a,
-				.node = n,
-				.id = s->key_id,
-				.why = s->reject_reason,
-				.refused = s->count,
-				.age_ms = s->last_ns ? (now - s->last_ns) / RF_MS_NS : 0};
+	for (uint32_t n = 1; n <= p->area.super.id.nodes; n++) {
+		const struct peer_mismatch *s = &mismatches[p->index][n];
+		struct rf_refused_node r = {.area = p->index,
+					    .node = n,
+					    .id = s->key_id,
+					    .refused = s->count,
+					    .age_ms = s->last_ns ? (now - s->last_ns) / RF_MS_NS
+								 : 0};
+		struct rf_core_peer peer;
 
-			if (!is_mismatch_active(d->area_state[a], n, s))
-				continue;
-			memcpy(r.from, s->address, sizeof(r.from));
-			describe_key_mismatch(r.text, d->area_state[a], n, s);
-			if (!row(client, &r, sizeof(r)))
-				return;
-		}
+		if (!is_mismatch_active(p, n, s))
+			continue;
+		rf_core_peer(rf_node_core(p->node), n, &peer);
+		snprintf(r.host, sizeof(r.host), "%s", peer.host);
+		memcpy(r.from, s->address, sizeof(r.from));
+		describe_key_mismatch(r.text, p, n, s);
+		rf_status_send_refused(w, &r);
+	}
 }

@@ -27,10 +27,11 @@ void rf_key_mismatch_on_accepted(struct daemon *d, const struct rf_datagram_info
  * network fault.
  */
 bool rf_key_mismatch_is_recent(const struct area_state *p, uint32_t node);
-/*
- * Send a control client one row for each cluster key of this host, then one row for each node
- * with a key mismatch.
- */
-void rf_key_mismatch_send_rows(void *daemon, rf_control_row_fn row, void *client);
+struct rf_value_writer;
+/* Add the cluster keys of this host to the status. */
+void rf_key_send_own_keys(struct rf_value_writer *writer, const struct daemon *daemon);
+/* Add each node of an area that has a key mismatch to the status. */
+void rf_key_mismatch_send_nodes(struct rf_value_writer *writer,
+				const struct area_state *area_state);
 
 #endif

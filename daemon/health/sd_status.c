@@ -88,15 +88,15 @@ static void append_volume_statuses(char *text, struct daemon *d)
  * Append to the systemd status why this node has not yet joined a quorum area. Returns the
  * remaining wait in milliseconds, or 0 if it is unknown.
  */
-static uint64_t append_join_status(char *text, struct daemon *d, const struct area_state *p)
+static uint64_t append_join_status(char *text, const struct area_state *p)
 {
 	uint64_t now = rf_loop_clock_ns();
 	struct rf_core_self self;
-	struct rf_ctl_area row;
+	char reason[RF_CTL_TEXT_BYTES];
 
 	rf_core_self(rf_node_core(p->node), &self);
-	rf_status_fill_area(&row, rf_node_core(p->node), &p->area.super, d->config.node, now);
-	rf_append(text, STATUS_BYTES, "%s", row.waiting);
+	rf_status_describe_join_wait(reason, &self, now);
+	rf_append(text, STATUS_BYTES, "%s", reason);
 	return self.join_until_ns > now ? (self.join_until_ns - now) / RF_MS_NS : 0;
 }
 
@@ -111,7 +111,7 @@ void rf_sd_status_update(struct daemon *d)
 	for (uint32_t i = 0; i < d->areas && !d->leaving; i++) {
 		if (d->area_state[i]->joined || d->area_state[i]->halted)
 			continue;
-		rf_sd_notify_extend_timeout(append_join_status(text, d, d->area_state[i]) +
+		rf_sd_notify_extend_timeout(append_join_status(text, d->area_state[i]) +
 					    START_MARGIN_MS);
 		rf_sd_notify_status("%s", text);
 		return;

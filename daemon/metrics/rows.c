@@ -134,13 +134,12 @@ static void emit_lease_metrics(struct metric_writer *t, const struct rf_metrics_
 static void emit_work_metrics(struct metric_writer *t, struct daemon *d, uint32_t volume,
 			      const struct rf_core_volume *now)
 {
-	struct rf_ctl_volume r = {.role = (uint8_t)now->role, .epoch = now->epoch};
+	const struct rf_blob *b = rf_leader_state_get_loaded(d, volume, now);
 
-	rf_leader_state_fill_status(d, volume, &r);
-	if (r.work_unfinished == RF_CTL_UNKNOWN)
+	if (!b)
 		return;
-	emit_metric(t, RF_METRIC_WORK_UNFINISHED, "", r.work_unfinished);
-	emit_metric(t, RF_METRIC_WORK_REPEATED, "", r.work_repeated);
+	emit_metric(t, RF_METRIC_WORK_UNFINISHED, "", b->work_count);
+	emit_metric(t, RF_METRIC_WORK_REPEATED, "", b->repeated);
 }
 
 /*
@@ -375,7 +374,6 @@ static void emit_quorum_metrics(struct metric_writer *t, const struct area_state
 static void emit_area_metrics(struct metric_writer *t, const struct area_state *p,
 			      const struct rf_metrics_area *a, uint64_t now_ns)
 {
-	memcpy(t->area, rf_super_origin(&p->area.super), sizeof(t->area));
 	emit_quorum_metrics(t, p, now_ns);
 	if (p->joined)
 		emit_metric(t, RF_METRIC_HEARTBEAT_AGE, "", rf_heartbeat_age_ns(p));
@@ -384,9 +382,6 @@ static void emit_area_metrics(struct metric_writer *t, const struct area_state *
 	emit_damaged_records(t, p);
 	emit_disk_info(t, p);
 	emit_health_metrics(t, p);
-	for (uint32_t n = 1; n <= p->area.super.id.nodes; n++)
-		if (n != p->daemon->config.node)
-			emit_peer_metrics(t, p, a, n, now_ns);
 }
 
 static void emit_daemon_metrics(struct metric_writer *t, struct daemon *d)
@@ -404,18 +399,36 @@ static void emit_daemon_metrics(struct metric_writer *t, struct daemon *d)
 	emit_metric(t, RF_METRIC_DISK_ACCESS, rf_loop_engine_name(d->loop), 1);
 }
 
-void rf_metrics_send_rows(void *ctx, rf_control_row_fn row, void *client)
+/* The steps are the daemon, each area followed by each of its node IDs, and each volume. */
+bool rf_metrics_send_step(void *daemon, uint32_t step, rf_control_row_fn row, void *client)
 {
-	struct daemon *d = ctx;
+	struct daemon *d = daemon;
 	struct metric_writer t = {.row = row, .client = client};
-	uint64_t now = rf_loop_clock_ns();
+	const uint64_t now = rf_loop_clock_ns();
 
-	emit_daemon_metrics(&t, d);
-	for (uint32_t i = 0; i < d->areas; i++)
-		emit_area_metrics(&t, d->area_state[i], &d->metrics->area[i], now);
-	for (uint32_t i = 0; i < d->config.volumes; i++)
-		if (d->config.volume[i].is_pool)
-			emit_pool_metrics(&t, d, i, now);
-		else
-			emit_volume_metrics(&t, d, i, now);
+	if (!step--) {
+		emit_daemon_metrics(&t, d);
+		return true;
+	}
+	for (uint32_t i = 0; i < d->areas; i++) {
+		const struct area_state *p = d->area_state[i];
+
+		if (step > p->area.super.id.nodes) {
+			step -= p->area.super.id.nodes + 1;
+			continue;
+		}
+		memcpy(t.area, rf_super_origin(&p->area.super), sizeof(t.area));
+		if (!step)
+			emit_area_metrics(&t, p, &d->metrics->area[i], now);
+		else if (step != d->config.node)
+			emit_peer_metrics(&t, p, &d->metrics->area[i], step, now);
+		return true;
+	}
+	if (step >= d->config.volumes)
+		return false;
+	if (d->config.volume[step].is_pool)
+		emit_pool_metrics(&t, d, step, now);
+	else
+		emit_volume_metrics(&t, d, step, now);
+	return true;
 }

@@ -5,10 +5,7 @@
 
 #include "daemon/control/server.h"
 
-/*
- * Send one row per metric to a control client. This is the `metrics` callback of struct
- * rf_control_ops.
- */
-void rf_metrics_send_rows(void *daemon, rf_control_row_fn row, void *client);
+/* The callback `metrics` of struct rf_control_ops. It sends one row for each time series. */
+bool rf_metrics_send_step(void *daemon, uint32_t step, rf_control_row_fn row, void *client);
 
 #endif

@@ -130,15 +130,14 @@ static uint32_t check_state_access(struct daemon *d, uint32_t volume, uint64_t e
 	return RF_EXIT_YES;
 }
 
-void rf_leader_state_fill_status(struct daemon *d, uint32_t volume, struct rf_ctl_volume *row)
+const struct rf_blob *rf_leader_state_get_loaded(const struct daemon *d, uint32_t volume,
+						 const struct rf_core_volume *v)
 {
 	const struct rf_leader_state *k = d->volume_state[volume].state;
-	bool known = row->role >= RF_ROLE_RECONCILING && row->role <= RF_ROLE_ACTIVE &&
-		     k->epoch == row->epoch && !k->decode_error;
+	const bool is_loaded = v->role >= RF_ROLE_RECONCILING && v->role <= RF_ROLE_ACTIVE &&
+			       k->epoch == v->epoch && !k->decode_error;
 
-	row->work_unfinished = known ? k->blob.work_count : RF_CTL_UNKNOWN;
-	row->state_bytes = known ? k->blob.user_bytes : RF_CTL_UNKNOWN;
-	row->work_repeated = known ? k->blob.repeated : 0;
+	return is_loaded ? &k->blob : NULL;
 }
 
 static void send_state_rows(const struct rf_blob *b, rf_control_row_fn row, void *client)

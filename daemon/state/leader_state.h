@@ -13,6 +13,7 @@
 #include "daemon/lib/area/newest_state.h"
 
 struct daemon;
+struct rf_core_volume;
 struct area_state;
 
 struct rf_leader_state {
@@ -86,12 +87,10 @@ void rf_leader_state_finish_commit(struct daemon *daemon, uint32_t volume, bool 
  * hook scripts, unless that process already has them. Returns 0 or -errno.
  */
 int rf_leader_state_sync_hooks(struct daemon *daemon, uint32_t volume);
-/*
- * Fill in three fields of a volume's status: the size of the application state that the leader
- * has stored, and the counts of unfinished and of repeated work items.
- */
-void rf_leader_state_fill_status(struct daemon *daemon, uint32_t volume,
-				 struct rf_ctl_volume *row);
+/* Return the committed state if `view` shows this node as the leader that has loaded it, or
+ * NULL. */
+const struct rf_blob *rf_leader_state_get_loaded(const struct daemon *daemon, uint32_t volume,
+						 const struct rf_core_volume *view);
 
 /*
  * Start reading a volume's state from the quorum disks. The event loop calls

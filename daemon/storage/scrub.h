@@ -99,7 +99,9 @@ bool rf_is_disk_overwritten(const struct area_state *area_state, uint32_t disk);
 /* Returns the configured path of a disk, or "" if the disk has not been found. */
 const char *rf_scrub_device_path(const struct area_state *area_state, uint32_t disk);
 
-/* Sends one row for each unusable disk and each corrupt record (damage_report.c). */
-void rf_scrub_send_damage_rows(void *daemon, rf_control_row_fn row, void *client);
+struct rf_value_writer;
+/* Adds each unusable disk and each corrupt record of an area to the status (damage_report.c).
+ */
+void rf_scrub_send_damage(struct rf_value_writer *writer, const struct area_state *area_state);
 
 #endif

@@ -262,75 +262,108 @@ static const struct rf_verdict startup_verdict = {
 	.text = "this host cannot reach the quorum disks. Check its storage paths.",
 };
 
-static bool send_startup_volume_row(const struct startup_wait *w, uint32_t volume,
-				    rf_control_row_fn row, void *client)
+static struct rf_volume_facts get_startup_volume(const struct startup_wait *w, uint32_t volume)
 {
 	const struct rf_config_volume *v = &w->daemon->config.volume[volume];
-	struct rf_ctl_volume r = {
-		.h.kind = RF_CTL_ROW_VOLUME,
-		.area = v->area,
-		.role = RF_ROLE_JOINING,
-		.work_unfinished = RF_CTL_UNKNOWN,
-		.state_bytes = RF_CTL_UNKNOWN,
-	};
+	struct rf_volume_facts f = {.name = v->name,
+				    .group = "",
+				    .owner_host = "",
+				    .area = v->area,
+				    .core.role = RF_ROLE_JOINING,
+				    .verdict = startup_verdict,
+				    .is_pool = v->is_pool,
+				    .waiting = "this node is waiting for its quorum disks"};
 
-	memcpy(r.name, v->name, sizeof(r.name));
-	rf_status_set_driver(&r, v->fence);
-	snprintf(r.waiting, sizeof(r.waiting), "this node is waiting for its quorum disks");
-	return row(client, &r, sizeof(r)) &&
-	       rf_status_send_verdict(&startup_verdict, &r, row, client) &&
-	       rf_status_send_pool(v->is_pool, 0, &r, row, client);
+	rf_status_set_driver(&f, v->fence);
+	return f;
 }
 
-static void startup_send_metrics(void *ctx, rf_control_row_fn row, void *client)
+static struct rf_area_facts get_startup_area(const struct startup_wait *w, uint32_t area)
+{
+	const struct rf_config *c = &w->daemon->config;
+	struct rf_area_facts f = {.node = c->node,
+				  .self.disks = c->area[area].disks,
+				  .health = RF_CTL_HEALTH_NO_STORAGE};
+
+	memcpy(f.super.cluster_name, c->cluster, sizeof(f.super.cluster_name));
+	snprintf(f.waiting, sizeof(f.waiting), "waiting for storage: %.170s", w->reason);
+	return f;
+}
+
+static bool startup_send_metrics(void *ctx, uint32_t step, rf_control_row_fn row, void *client)
 {
 	const struct rf_config *c = &((struct startup_wait *)ctx)->daemon->config;
 
-	for (uint32_t i = 0; i < c->volumes; i++)
-		rf_status_send_verdict_metrics(&startup_verdict, c->volume[i].name, row,
+	if (step < c->volumes)
+		rf_status_send_verdict_metrics(&startup_verdict, c->volume[step].name, row,
 					       client);
+	return step < c->volumes;
 }
 
-static bool send_startup_area_row(const struct startup_wait *w, uint32_t area,
-				  rf_control_row_fn row, void *client)
+static void startup_send_volume(void *ctx, uint32_t volume, rf_control_row_fn row, void *client)
 {
-	const struct rf_config *c = &w->daemon->config;
-	struct rf_ctl_area r = {
-		.h.kind = RF_CTL_ROW_AREA,
-		.node = c->node,
-		.disks = (uint8_t)c->area[area].disks,
-		.quorum_rule = RF_QUORUM_MAJORITY,
-		.health = RF_CTL_HEALTH_NO_STORAGE,
-	};
+	const struct rf_volume_facts f = get_startup_volume(ctx, volume);
+	struct rf_value_writer writer;
 
-	memcpy(r.cluster, c->cluster, sizeof(r.cluster));
-	snprintf(r.waiting, sizeof(r.waiting), "waiting for storage: %.170s", w->reason);
-	return row(client, &r, sizeof(r));
+	rf_values_init(&writer, row, client);
+	rf_status_send_volume(&writer, &f);
+	rf_values_flush(&writer);
 }
 
-static void startup_send_status(void *ctx, int volume, rf_control_row_fn row, void *client)
+static void send_startup_daemon(const struct startup_wait *w, rf_control_row_fn row,
+				void *client)
+{
+	const struct daemon *d = w->daemon;
+	const struct rf_daemon_facts f = {
+		.pid = (uint32_t)getpid(),
+		.uptime_ms = (int64_t)((rf_boot_ns() - d->started_ns) / 1000000),
+		.paused_unix_ns = d->pause.since_unix_ns};
+	struct rf_value_writer writer;
+
+	rf_values_init(&writer, row, client);
+	rf_status_send_daemon(&writer, &f);
+	for (uint32_t i = 0; i < d->config.areas; i++) {
+		const struct rf_area_facts area = get_startup_area(w, i);
+
+		rf_status_send_area(&writer, &area);
+	}
+	rf_values_flush(&writer);
+}
+
+static bool startup_send_status(void *ctx, uint32_t step, rf_control_row_fn row, void *client)
 {
 	const struct startup_wait *w = ctx;
-	const struct daemon *d = w->daemon;
-	struct rf_ctl_daemon r = {
-		.h.kind = RF_CTL_ROW_DAEMON,
-		.now_ns = rf_boot_ns(),
-		.started_ns = d->started_ns,
-		.pid = (uint32_t)getpid(),
-		.paused_unix_ns = d->pause.since_unix_ns,
-		.release = RF_VERSION,
-	};
-	bool is_connected = true;
 
-	if (volume >= 0)
-		send_startup_volume_row(w, (uint32_t)volume, row, client);
-	if (volume != -1)
-		return;
-	is_connected = row(client, &r, sizeof(r));
-	for (uint32_t i = 0; i < d->config.areas && is_connected; i++)
-		is_connected = send_startup_area_row(w, i, row, client);
-	for (uint32_t i = 0; i < d->config.volumes && is_connected; i++)
-		is_connected = send_startup_volume_row(w, i, row, client);
+	if (step > w->daemon->config.volumes)
+		return false;
+	if (step)
+		startup_send_volume(ctx, step - 1, row, client);
+	else
+		send_startup_daemon(w, row, client);
+	return true;
+}
+
+static void startup_send_lease(void *ctx, uint32_t volume, rf_control_row_fn row, void *client)
+{
+	const struct rf_volume_facts f = get_startup_volume(ctx, volume);
+
+	rf_status_send_lease_row(&f, row, client);
+}
+
+static bool startup_send_cluster(void *ctx, uint32_t step, rf_control_row_fn row, void *client)
+{
+	const struct rf_config *c = &((struct startup_wait *)ctx)->daemon->config;
+
+	if (step >= c->areas + c->volumes)
+		return false;
+	if (step >= c->areas) {
+		startup_send_lease(ctx, step - c->areas, row, client);
+	} else {
+		const struct rf_area_facts area = get_startup_area(ctx, step);
+
+		rf_status_send_member_row(&area, row, client);
+	}
+	return true;
 }
 
 static int startup_handle_admin(void *ctx, uint32_t verb, uint32_t volume, uint32_t node)
@@ -387,6 +420,9 @@ static int open_startup_control(struct startup_wait *w, const char *socket)
 					   .volume_name = startup_volume_name,
 					   .get_role = startup_get_role,
 					   .status = startup_send_status,
+					   .cluster = startup_send_cluster,
+					   .volume_status = startup_send_volume,
+					   .lease = startup_send_lease,
 					   .metrics = startup_send_metrics,
 					   .is_pool = startup_is_pool,
 					   .admin = startup_handle_admin,

@@ -15,6 +15,7 @@
 #include "daemon/node/daemon.h"
 #include "daemon/node/pause.h"
 #include "device.h"
+#include "daemon/lib/status/findings.h"
 #include "policy.h"
 #include "ringfence/error.h"
 
@@ -366,20 +367,20 @@ void rf_watchdog_stop(struct daemon *d)
 	rf_watchdog_close(&g->device, clean);
 }
 
-void rf_watchdog_fill_status(const struct daemon *d, struct rf_ctl_daemon *row)
+void rf_watchdog_fill_status(const struct daemon *d, struct rf_watchdog_status *status)
 {
 	const struct rf_watchdog_policy *g = d->watchdog;
 
 	if (d->config.watchdog == RF_WATCHDOG_OFF)
-		row->watchdog = RF_CTL_WATCHDOG_OFF;
+		status->state = RF_CTL_WATCHDOG_OFF;
 	else if (g->device.fd < 0)
-		row->watchdog = RF_CTL_WATCHDOG_NONE;
+		status->state = RF_CTL_WATCHDOG_NONE;
 	else if (g->unsafe || g->pet_failure_logged)
-		row->watchdog = RF_CTL_WATCHDOG_FIRING;
+		status->state = RF_CTL_WATCHDOG_FIRING;
 	else
-		row->watchdog =
+		status->state =
 			g->device.is_software ? RF_CTL_WATCHDOG_SOFT : RF_CTL_WATCHDOG_ARMED;
-	row->watchdog_s = g->device.timeout_s;
-	snprintf(row->watchdog_text, sizeof(row->watchdog_text), "%s", g->text);
-	snprintf(row->watchdog_last, sizeof(row->watchdog_last), "%s", g->last_reset);
+	status->timeout_s = g->device.timeout_s;
+	snprintf(status->reason, sizeof(status->reason), "%s", g->text);
+	snprintf(status->last_reset, sizeof(status->last_reset), "%s", g->last_reset);
 }

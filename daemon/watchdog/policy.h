@@ -26,7 +26,7 @@
 
 struct daemon;
 struct volume_state;
-struct rf_ctl_daemon;
+struct rf_watchdog_status;
 
 #define RF_WATCHDOG_TEXT_BYTES 160u
 #define RF_WATCHDOG_RESET_FILE "/var/lib/ringfence/watchdog"
@@ -115,6 +115,6 @@ void rf_watchdog_on_fence_reply(const struct volume_state *m, uint32_t verb, uin
  * volume are blocked and none is still in flight.
  */
 void rf_watchdog_stop(struct daemon *d);
-void rf_watchdog_fill_status(const struct daemon *d, struct rf_ctl_daemon *row);
+void rf_watchdog_fill_status(const struct daemon *d, struct rf_watchdog_status *status);
 
 #endif

@@ -4,14 +4,21 @@
  * send requests to the daemon.
  *
  * The socket is a SOCK_SEQPACKET Unix socket (RF_CTL_PATH). Each packet is one struct in native
- * byte order. The sizes are fixed, so the daemon needs no parser and allocates no memory. The
- * daemon checks the client's credentials. Root and members of the socket's group may query, and
- * only root may make changes.
+ * byte order. Requests have fixed sizes, so the daemon needs no parser and allocates no memory.
+ * The daemon checks the client's credentials. Root and members of the socket's group may query,
+ * and only root may make changes.
  *
  * A client sends one rf_ctl_request. The daemon replies with zero or more rows and one
  * rf_ctl_done. After a WATCH or RUN request, the daemon then sends events until either side
  * closes the connection. If a client does not read, the daemon drops events and reports their
  * number in the field `lost` of the next event.
+ *
+ * The daemon streams the replies to CLUSTER, METRICS and STATUS. It produces the rows of one
+ * volume or node at a time, and only as fast as the client reads them.
+ *
+ * Programs that hold a leadership or a lock outlive an upgrade of the daemon, so the requests
+ * and rows that libringfence uses keep their numbers and layouts. The number of a removed
+ * request is never reused.
  */
 #ifndef RINGFENCE_CONTROL_H
 #define RINGFENCE_CONTROL_H
@@ -33,11 +40,12 @@
 #define RF_CTL_TROUBLE_BYTES 320u
 
 enum rf_ctl_verb {
-	RF_CTL_STATUS = 1, /* Returns a DAEMON row, followed by AREA, VOLUME and NODE rows. */
 	/*
-	 * Requests the status of the volume named in request.volume. The daemon replies with
-	 * one VOLUME packet.
+	 * Returns what the holder of a lease needs to know of its cluster: an AREA row for each
+	 * quorum area, a VOLUME row for each volume, and a NODE row for each node ID.
 	 */
+	RF_CTL_CLUSTER = 1,
+	/* Returns the VOLUME row of request.volume. */
 	RF_CTL_VOLUME = 2,
 	/*
 	 * Subscribes to the events of request.volume, or of all volumes if the name is empty.
@@ -100,18 +108,6 @@ enum rf_ctl_verb {
 	 * number.
 	 */
 	RF_CTL_RELOAD = 16,
-	/*
-	 * Requests the problems found on the quorum disks. The daemon replies with one DAMAGE
-	 * packet for each problem.
-	 */
-	RF_CTL_DAMAGE = 17,
-	/* Returns one FENCE row for each volume on each participating node. */
-	RF_CTL_FENCES = 18,
-	/*
-	 * Requests the status of the cluster keys. The daemon replies with one KEY packet for
-	 * each key of this host, and one for each node that uses a different key.
-	 */
-	RF_CTL_KEYS = 19,
 	RF_CTL_DEVICES = 20, /* Returns one DEVICE row for each device of request.volume. */
 	/*
 	 * Works like RUN for this host's lease in the pool request.volume, and makes the
@@ -149,15 +145,6 @@ enum rf_ctl_verb {
 	 */
 	RF_CTL_REWRITE_LOCKS = 26,
 	/*
-	 * Checks whether request.node could take over the volume from its leader, without
-	 * changing anything. With node 0, the daemon chooses the node. With RF_CTL_WITH_VALUES,
-	 * a VALUE row with the key "obstacles" precedes the reply. Its index is the node, or 0
-	 * if none was found, and its number has a bit for each obstacle of that node, or of all
-	 * standbys. For clients of release 0.3.0, the text of a success starts with "node ID",
-	 * and continues with a comma and a warning if the node is not ready.
-	 */
-	RF_CTL_CHECK_HANDOVER = 27,
-	/*
 	 * Asks the owner of request.epoch, which may be another host, to hand the volume over
 	 * to request.node. The daemon replies at once, and the client repeats the request while
 	 * the result is RF_EXIT_TIMED_OUT. The text then names what the stop waits for, or is
@@ -171,7 +158,16 @@ enum rf_ctl_verb {
 	 * daemon replies at once, with RF_EXIT_TIMED_OUT while a script or a client still runs.
 	 */
 	RF_CTL_LEAVE = 29,
-	RF_CTL_VERB_LAST = 29,
+	/* Returns the status as VALUES rows. If request.volume is set, only that of the volume.
+	 */
+	RF_CTL_STATUS = 30,
+	/*
+	 * Checks whether request.node could take over the volume from its leader, without
+	 * changing anything. With node 0, the daemon chooses the node. An OBSTACLES row
+	 * precedes the result, unless the daemon cannot perform the check.
+	 */
+	RF_CTL_CHECK_HANDOVER = 31,
+	RF_CTL_VERB_LAST = 31,
 };
 
 /* The client provides storage, so it stops only after the writeback of an orderly stop. */
@@ -195,10 +191,7 @@ struct rf_ctl_request {
 	__u32 magic;
 	__u16 version;
 	__u16 verb;
-	/*
-	 * In a HANDOVER request, the node ID of the next leader. STATUS and VOLUME requests
-	 * reuse this field for the flag RF_CTL_WHOLE_ROWS.
-	 */
+	/* The node ID or the flags that the description of the request names; otherwise 0. */
 	__u32 node;
 	/*
 	 * Maximum time until the daemon replies. For RESIGN and HANDOVER, 0 means reply without
@@ -206,27 +199,12 @@ struct rf_ctl_request {
 	 */
 	__u32 timeout_ms;
 	/*
-	 * The epoch of the leadership that the request applies to. STATUS, VOLUME and
-	 * CHECK_HANDOVER requests reuse this field for the flag RF_CTL_WITH_VALUES. For RESIGN
-	 * and HANDOVER, it is 0, or a timeout in milliseconds that applies after the orderly
-	 * stop.
+	 * The epoch of the leadership that the request applies to. For RESIGN and HANDOVER, it
+	 * is 0, or a timeout in milliseconds that applies after the orderly stop.
 	 */
 	__u64 epoch;
 	char volume[RF_NAME_BYTES];
 };
-
-/*
- * A client sets this flag to receive all of struct rf_ctl_volume. Without the flag, the daemon
- * sends only the first RF_CTL_VOLUME_FIRST_BYTES bytes, because clients of the first software
- * version reject a longer packet.
- */
-#define RF_CTL_WHOLE_ROWS 1u
-/*
- * Requests VALUE rows in addition to the normal status rows. Older clients reject an unknown
- * kind of row, so the daemon sends VALUE rows only on request. An older daemon ignores this
- * flag.
- */
-#define RF_CTL_WITH_VALUES (~0ull)
 
 struct rf_ctl_work_arg {
 	char id[RF_WORK_ID_BYTES];
@@ -264,8 +242,7 @@ struct rf_ctl_lock_arg {
 		__u32 cursor; /* For HOLDERS, 0 or the cursor of the previous reply. */
 		/*
 		 * For LOCK, the time for which the request waits in the lock's queue;
-		 * UINT32_MAX = no limit. Release 0.2.0 ignores the field and reports the
-		 * conflict at once.
+		 * UINT32_MAX = no limit.
 		 */
 		__u32 wait_ms;
 	};
@@ -278,7 +255,6 @@ struct rf_ctl_lock_arg {
  */
 enum rf_ctl_kind {
 	RF_CTL_DONE = 1,
-	RF_CTL_ROW_DAEMON = 2,
 	RF_CTL_ROW_AREA = 3,
 	RF_CTL_ROW_VOLUME = 4,
 	RF_CTL_ROW_NODE = 5,
@@ -287,15 +263,13 @@ enum rf_ctl_kind {
 	RF_CTL_ROW_WORK = 8,
 	RF_CTL_ROW_METRIC = 9,
 	RF_CTL_ROW_CHANGE = 10,
-	RF_CTL_ROW_DAMAGE = 11,
-	RF_CTL_ROW_FENCE = 12,
-	RF_CTL_ROW_KEY = 13,
 	RF_CTL_ROW_DEVICE = 14,
-	RF_CTL_ROW_VALUE = 15,
 	RF_CTL_ROW_POOL = 16,
 	RF_CTL_ROW_HOST = 17,
 	RF_CTL_ROW_HOLDER = 18,
 	RF_CTL_ROW_RESULT = 19,
+	RF_CTL_ROW_VALUES = 20,
+	RF_CTL_ROW_OBSTACLES = 21,
 };
 
 struct rf_ctl_head {
@@ -311,37 +285,6 @@ struct rf_ctl_done {
 	/* Number of rows that the daemon sent in this reply before this final packet. */
 	__u32 rows;
 	char text[RF_CTL_TEXT_BYTES]; /* Message for the user; may be empty. */
-};
-
-struct rf_ctl_daemon {
-	struct rf_ctl_head h;
-	/* Current time on the daemon's boot clock, from which clients compute ages. */
-	__u64 now_ns;
-	__u64 started_ns;
-	__u64 disk_ops; /* Number of disk operations submitted since the daemon started. */
-	__u64 datagrams_sent, datagrams_received, datagrams_rejected;
-	/* Number of log lines dropped because they could not be written in time. */
-	__u64 log_lost;
-	__u32 pid;
-	/*
-	 * Each is 1 if the daemon obtained locked memory or real-time scheduling, respectively.
-	 */
-	__u8 memory_locked, realtime;
-	__u8 watchdog; /* State of the watchdog (RF_CTL_WATCHDOG_*). */
-	/* 1 if the daemon uses threads for disk I/O, 0 if it uses io_uring. */
-	__u8 threads;
-	/* Longest delay of an event loop timer since the daemon started. */
-	__u32 loop_delay_max_us;
-	/* Number of rejected datagrams, indexed by enum rf_reject. */
-	__u32 rejected_by_reason[8];
-	char release[32];
-	/* Watchdog timeout in seconds; 0 = no watchdog. */
-	__u32 watchdog_s;
-	/* Reason why the watchdog is unavailable or is about to reset the host. */
-	char watchdog_text[RF_CTL_TEXT_BYTES];
-	/* Reason for the previous watchdog reset of this host; empty if there was none. */
-	char watchdog_last[RF_CTL_TEXT_BYTES];
-	__u64 paused_unix_ns; /* Time at which campaigning was paused; 0 = not paused. */
 };
 
 #define RF_CTL_WATCHDOG_OFF 0   /* No watchdog is configured. */
@@ -376,20 +319,22 @@ enum rf_reject {
 	RF_REJECT_COUNT = 8,
 };
 
-struct rf_ctl_area {
+/* The AREA row, which describes this node as a member of a quorum area. */
+struct rf_ctl_member {
 	struct rf_ctl_head h;
 	char cluster[RF_NAME_BYTES];
-	__u8 cluster_uuid[RF_UUID_BYTES];
+	__u8 reserved1[16];
 	__u8 area_uuid[RF_UUID_BYTES];
-	__u64 incarnation, generation;
-	__u32 node, nodes, volumes;
-	__u8 disks, disks_good, joined, quorum_rule;
-	__u32 heartbeat_ms, suspect_ms, lease_ms, grace_ms, hold_ms, isolation_ms;
-	__u32 slot_timeout_ms, inflight_ms, epsilon_ppm;
-	__u32 health; /* RF_HEALTH_* and RF_CTL_HEALTH_* flags of this node. */
-	__u32 write_us, read_us, worst_us;
-	/* While the node is joining, a description of what it waits for and for how long. */
-	char waiting[RF_CTL_TEXT_BYTES];
+	__u64 incarnation;
+	__u8 reserved2[8];
+	__u32 node;
+	__u8 reserved3[12];
+	__u32 heartbeat_ms;
+	__u8 reserved4[4];
+	__u32 lease_ms;
+	__u8 reserved5[16];
+	__u32 inflight_ms;
+	__u8 reserved6[224];
 };
 
 /*
@@ -474,80 +419,33 @@ enum rf_role {
 	RF_ROLE_LAST = 10,
 };
 
-struct rf_ctl_volume {
+/* The VOLUME row, which describes the leadership of a volume or this host's lease in a pool. */
+struct rf_ctl_lease {
 	struct rf_ctl_head h;
 	char name[RF_NAME_BYTES];
 	__u64 epoch; /* Highest epoch known to this node. */
 	__u64 owner_incarnation;
-	__u64 since_unix_ns; /* Start time of the current leadership; 0 = unknown. */
+	__u8 reserved1[8];
 	/* Remaining lease time, negative after the deadline; 0 if this node renews no lease. */
 	__s64 lease_left_ms;
-	/* On the leader, the shortest remaining lease time at any renewal in this epoch. */
-	__s64 margin_min_ms;
-	union {
-		/* On a follower, the time since the leader's last network or disk heartbeat. */
-		__u64 silent_ms;
-		/*
-		 * How long writes may stay in flight after the lease has expired (the grace
-		 * period). Only the active leader reports this value. Earlier software versions
-		 * send 0.
-		 */
-		__u64 grace_ms;
-	};
-	/*
-	 * Identifies the volume's quorum area by its position in the list of areas in the
-	 * daemon's status reply.
+	__u8 reserved2[8];
+	/* On the active leader, how long writes may stay in flight after the lease has expired.
 	 */
-	__u32 area;
-	__u32 volume;
-	__u32 owner; /* ID of the node that owns the epoch; 0 = none. */
-	__u32 cause; /* Cause of the last leader change (RF_CAUSE_*). */
-	/* Methods by which the previous leaders were fenced (RF_WAY_* bits). */
-	__u32 excluded_by;
+	__u64 grace_ms;
+	__u32 area;   /* Position of the volume's area among the AREA rows. */
+	__u32 volume; /* Number of the volume in its area. */
+	__u32 owner;  /* ID of the node that owns the epoch; 0 = none. */
+	__u32 cause;  /* Cause of the last leader change (RF_CAUSE_*). */
+	__u8 reserved3[4];
 	__u32 can; /* Capabilities of the volume's fencer (RF_FENCE_CAN_*). */
 	__u8 role; /* This node's role on the volume (enum rf_role). */
-	__u8 suspected, unreadable, has_leader;
-	/*
-	 * Number of requests that the fence has rejected since it started, split into its upper
-	 * and lower 32 bits.
-	 */
-	__u32 refused_hi, refused_lo;
+	__u8 reserved4[2];
+	__u8 has_leader;
+	__u8 reserved5[8];
 	char owner_host[RF_HOST_BYTES];
-	char driver[16];
-	/* Description of the main limitation of the volume's fence. */
-	char weakest[RF_CTL_TEXT_BYTES];
-	/*
-	 * Only the leader reports the number of unfinished work items and the size of the
-	 * state. Other nodes send RF_CTL_UNKNOWN.
-	 */
-	__u32 work_unfinished;
-	__u32 state_bytes;
-	/*
-	 * Counts how often a new leader has restarted a work item that an earlier leader left
-	 * unfinished.
-	 */
-	__u64 work_repeated;
-	/*
-	 * If the volume has no leader, the reason and the recommended action; otherwise empty.
-	 * This field and the following fields are sent only with RF_CTL_WHOLE_ROWS.
-	 */
-	char waiting[RF_CTL_TEXT_BYTES];
-	/*
-	 * The next three fields describe the volume's most severe fault: its name, the affected
-	 * device or address, and a message with the recommended action. They are empty if there
-	 * is no fault.
-	 */
-	union {
-		char trouble_cause[RF_METRIC_LABEL_BYTES];
-		char trouble_word[RF_METRIC_LABEL_BYTES]; /* The released name. */
-	};
-	char trouble_device[RF_CTL_DEVICE_BYTES];
-	char trouble[RF_CTL_TROUBLE_BYTES];
-	char group[RF_NAME_BYTES]; /* Name of the volume's group; empty if it has none. */
+	char driver[16]; /* Name of the fence in effect. */
+	__u8 reserved6[220];
 };
-
-#define RF_CTL_VOLUME_FIRST_BYTES 456u
-#define RF_CTL_UNKNOWN 0xffffffffu
 
 /*
  * The daemon splits the application data that a leader has saved into packets of this size, and
@@ -569,51 +467,39 @@ struct rf_ctl_work {
 	char text[RF_WORK_TEXT_BYTES];
 };
 
-struct rf_ctl_node {
+/* The NODE row, which shows whether this host has contact with a node. */
+struct rf_ctl_peer {
 	struct rf_ctl_head h;
-	char host[RF_HOST_BYTES];
-	__u64 incarnation;
-	__u64 seq;
+	__u8 reserved1[80];
 	__u32 area, node;
 	/* State of the node's slot (RF_SLOT_*); 0 = never read, 1 = unreadable. */
 	__u32 state;
-	__u32 health; /* RF_HEALTH_* flags of the node. */
-	/* Time since the node's last network heartbeat and last slot update; -1 = never. */
-	__s64 net_age_ms, disk_age_ms;
-	__u32 rtt_us; /* Network round-trip time to the node; 0 = unknown. */
-	__u32 priority;
-	__u32 gates_open; /* Number of volumes on which the node possibly has write access. */
-	/* Number of nodes from which the node reports receiving heartbeats. */
-	__u32 hears;
+	__u8 reserved2[4];
+	__s64 net_age_ms; /* Time since the node's last network heartbeat; -1 = never. */
+	__u8 reserved3[24];
 };
 
 /*
- * One status value of an area, a volume or a node, identified by its JSON key. New status
- * fields are sent this way, so the other rows keep their size. A client ignores unknown keys.
+ * Carries a part of the status as a sequence of whole entries. The packet ends after the last
+ * entry. An entry consists of a name with its NUL, a 16-bit length, and a value of that length.
+ * The length RF_CTL_BEGINS_OBJECT has no value. It begins an object of the named kind, to which
+ * the following entries belong. daemon/lib/status/status_keys.def lists the names and types.
+ * A null value is not sent, and a client ignores names that it does not know.
  */
-#define RF_CTL_VALUE_KEY_BYTES 48u
-struct rf_ctl_value {
+#define RF_CTL_VALUES_BYTES 4096u
+#define RF_CTL_BEGINS_OBJECT 0xffffu
+struct rf_ctl_values {
 	struct rf_ctl_head h;
-	/* Type of the object that the value describes: RF_CTL_ROW_AREA, _VOLUME or _NODE. */
-	__u32 row_kind;
-	__u32 area; /* Index of the AREA row that the value belongs to. */
-	/*
-	 * Identifies the object that the value describes. This is the volume number for a
-	 * volume and the node ID for a node. It is unused (0) for a quorum area, which `area`
-	 * identifies.
-	 */
-	__u32 index;
-	__u32 is_known; /* 0 if the value is unknown (null in JSON). */
-	/* A numeric value, in two's complement if signed; 0 for a text value. */
-	__u64 number;
-	char key[RF_CTL_VALUE_KEY_BYTES];
-	char text[RF_CTL_TEXT_BYTES]; /* A text value; empty for a numeric value. */
+	__u32 length; /* Number of bytes in `entries`. */
+	char entries[RF_CTL_VALUES_BYTES];
 };
 
-struct rf_ctl_fence {
+struct rf_ctl_obstacles {
 	struct rf_ctl_head h;
-	__u32 area, volume, node;
-	__u32 fenced; /* Kind of fence that the node declares in its slot (RF_FENCED_*). */
+	__u64 obstacles; /* A bit for each obstacle of `node`, or of all standbys if that is 0.
+			  */
+	__u32 node;      /* The node that was checked or chosen; 0 = none was found. */
+	__u32 reserved;
 };
 
 /*
@@ -664,32 +550,6 @@ struct rf_ctl_result {
 	__u32 cursor; /* If this is not 0, a further HOLDERS request continues the list. */
 };
 
-#define RF_CTL_ADDRESS_BYTES 48u
-#define RF_CTL_KEY_TEXT_BYTES 400u
-
-struct rf_ctl_key {
-	struct rf_ctl_head h;
-	__u32 area;
-	/*
-	 * If this entry of the key status describes another node whose datagrams are rejected
-	 * because of a different cluster key, the ID of that node. If the entry describes one
-	 * of this host's own keys, 0.
-	 */
-	__u32 node;
-	__u32 id;
-	/*
-	 * Why the node's datagrams are rejected: their cluster key ID is unknown
-	 * (RF_REJECT_KEY), or they fail authentication (RF_REJECT_SEAL).
-	 */
-	__u32 why;
-	/* Number of rejected datagrams, and the time since the last one. */
-	__u64 refused, age_ms;
-	char print[24]; /* Fingerprint of a cluster key of this host. */
-	char from[RF_CTL_ADDRESS_BYTES];
-	/* Description of the key mismatch, including which key file to copy to which host. */
-	char text[RF_CTL_KEY_TEXT_BYTES];
-};
-
 struct rf_ctl_metric {
 	struct rf_ctl_head h;
 	__u32 metric; /* ID of the metric (enum rf_metric). */
@@ -710,21 +570,6 @@ struct rf_ctl_change {
 	/* Section and key in the configuration file, such as "[log] level". */
 	char key[RF_NAME_BYTES + 40];
 	char from[256], to[256];
-};
-
-struct rf_ctl_damage {
-	struct rf_ctl_head h;
-	__u32 area;
-	/* Index of the quorum disk in the area, from 0, or RF_CTL_UNKNOWN. */
-	__u32 disk;
-	/*
-	 * Offset of the corrupt record on the device; ~0 if the problem affects the whole disk.
-	 */
-	__u64 offset_bytes;
-	char device[256]; /* Configured path of the disk, possibly truncated. */
-	/* Name of the record, such as "ballot of node 2 on volume 0"; may be empty. */
-	char record[64];
-	char text[400]; /* Description of the problem and the recommended action. */
 };
 
 struct rf_ctl_event {
@@ -790,9 +635,10 @@ enum rf_ctl_what {
 
 _Static_assert(sizeof(struct rf_ctl_request) == 88, "request");
 _Static_assert(sizeof(struct rf_ctl_done) == 16 + RF_CTL_TEXT_BYTES, "done");
-_Static_assert(offsetof(struct rf_ctl_volume, waiting) == RF_CTL_VOLUME_FIRST_BYTES, "volume");
+_Static_assert(sizeof(struct rf_ctl_member) == 392, "member");
+_Static_assert(sizeof(struct rf_ctl_lease) == 456, "lease");
+_Static_assert(sizeof(struct rf_ctl_peer) == 136, "peer");
 _Static_assert(sizeof(struct rf_ctl_event) == 344, "event");
-_Static_assert(sizeof(struct rf_ctl_value) == 280, "value");
 _Static_assert(sizeof(struct rf_ctl_data) == 4112, "data");
 _Static_assert(sizeof(struct rf_ctl_work) == 168, "work");
 

@@ -122,14 +122,8 @@ static size_t row_bytes(uint32_t kind)
 		return sizeof(struct rf_ctl_change);
 	case RF_CTL_DONE:
 		return sizeof(struct rf_ctl_done);
-	case RF_CTL_ROW_DAEMON:
-		return sizeof(struct rf_ctl_daemon);
-	case RF_CTL_ROW_AREA:
-		return sizeof(struct rf_ctl_area);
 	case RF_CTL_ROW_VOLUME:
-		return sizeof(struct rf_ctl_volume);
-	case RF_CTL_ROW_NODE:
-		return sizeof(struct rf_ctl_node);
+		return sizeof(struct rf_ctl_lease);
 	case RF_CTL_EVENT:
 		return sizeof(struct rf_ctl_event);
 	case RF_CTL_ROW_DATA:
@@ -138,32 +132,28 @@ static size_t row_bytes(uint32_t kind)
 		return sizeof(struct rf_ctl_metric);
 	case RF_CTL_ROW_WORK:
 		return sizeof(struct rf_ctl_work);
-	case RF_CTL_ROW_KEY:
-		return sizeof(struct rf_ctl_key);
+	case RF_CTL_ROW_OBSTACLES:
+		return sizeof(struct rf_ctl_obstacles);
 	default:
 		return 0;
 	}
 }
 
-static void op_status(void *ctx, int volume, rf_control_row_fn row, void *client)
+static void op_lease(void *ctx, uint32_t volume, rf_control_row_fn row, void *client)
 {
-	uint32_t n = volume < 0 ? feed_u8(&w.feed) : 1;
-	union {
-		struct rf_ctl_head h;
-		struct rf_ctl_daemon daemon;
-		struct rf_ctl_area area;
-		struct rf_ctl_volume volume;
-		struct rf_ctl_node node;
-	} r;
+	struct rf_ctl_lease r = {.h.kind = RF_CTL_ROW_VOLUME};
 
 	(void)ctx;
-	require(volume < (int)VOLUMES, "volume exists (status)");
-	for (uint32_t i = 0; i < n; i++) {
-		memset(&r, 0, sizeof(r));
-		r.h.kind = volume < 0 ? RF_CTL_ROW_DAEMON + i % 4 : RF_CTL_ROW_VOLUME;
-		if (!row(client, &r, row_bytes(r.h.kind)))
-			return;
-	}
+	require(volume < VOLUMES, "volume exists (status)");
+	row(client, &r, sizeof(r));
+}
+
+static bool op_status(void *ctx, uint32_t step, rf_control_row_fn row, void *client)
+{
+	if (step >= feed_u8(&w.feed))
+		return false;
+	op_lease(ctx, 0, row, client);
+	return true;
 }
 
 static void change_role(uint32_t v, enum rf_role role)
@@ -249,14 +239,15 @@ static int op_reload(void *ctx)
 	return results[feed_u8(&w.feed) & 3];
 }
 
-static void op_metrics(void *ctx, rf_control_row_fn row, void *client)
+static bool op_metrics(void *ctx, uint32_t step, rf_control_row_fn row, void *client)
 {
-	uint32_t n = feed_u8(&w.feed);
+	uint32_t n = step ? 0 : feed_u8(&w.feed);
 	struct rf_ctl_metric m = {.h.kind = RF_CTL_ROW_METRIC};
 
 	(void)ctx;
 	while (n-- && row(client, &m, sizeof(m)))
 		;
+	return !step;
 }
 
 static void complete_read(uint32_t v)
@@ -403,9 +394,7 @@ static bool receive_packet(struct test_client *g)
 	require((size_t)n >= sizeof(p.h) && p.h.magic == RF_CTL_MAGIC &&
 			p.h.version == RF_CTL_VERSION,
 		"head");
-	require(row_bytes(p.h.kind) == (size_t)n ||
-			(p.h.kind == RF_CTL_ROW_VOLUME && n == RF_CTL_VOLUME_FIRST_BYTES),
-		"size of the kind");
+	require(row_bytes(p.h.kind) == (size_t)n, "size of the kind");
 	if (p.h.kind == RF_CTL_DONE)
 		check_done_packet(g, &p.done);
 	else if (p.h.kind == RF_CTL_EVENT)
@@ -668,6 +657,9 @@ static void open_server(void)
 						  .pick_handover_target = op_best,
 						  .get_obstacles = op_obstacles,
 						  .status = op_status,
+						  .cluster = op_status,
+						  .volume_status = op_lease,
+						  .lease = op_lease,
 						  .admin = op_admin,
 						  .on_quiet = op_quiet,
 						  .read_state = op_read,

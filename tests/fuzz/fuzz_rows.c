@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/area/state_payload.h"
+#include "daemon/lib/status/entries.h"
 #include "fuzz.h"
 #include "tools/libringfence/client.h"
 
@@ -90,10 +91,8 @@ static void fuzz_work_list(const uint8_t *data, size_t size, bool framed)
 static size_t bytes_of(uint16_t kind)
 {
 	static const size_t bytes[] = {[RF_CTL_DONE] = sizeof(struct rf_ctl_done),
-				       [RF_CTL_ROW_VOLUME] = sizeof(struct rf_ctl_volume),
-				       [RF_CTL_ROW_WORK] = sizeof(struct rf_ctl_work),
-				       [RF_CTL_ROW_KEY] = sizeof(struct rf_ctl_key),
-				       [RF_CTL_ROW_VALUE] = sizeof(struct rf_ctl_value)};
+				       [RF_CTL_ROW_VOLUME] = sizeof(struct rf_ctl_lease),
+				       [RF_CTL_ROW_WORK] = sizeof(struct rf_ctl_work)};
 
 	return kind < sizeof(bytes) / sizeof(*bytes) ? bytes[kind] : 0;
 }
@@ -104,26 +103,29 @@ static void check_packet_strings(const union rf_ctl_packet *p)
 		ENDS(p->done.text);
 	if (p->h.kind == RF_CTL_ROW_VOLUME) {
 		ENDS(p->volume.name);
-		ENDS(p->volume.trouble);
+		ENDS(p->volume.driver);
 	}
 	if (p->h.kind == RF_CTL_ROW_WORK) {
 		ENDS(p->work.id);
 		ENDS(p->work.text);
 	}
-	if (p->h.kind == RF_CTL_ROW_VALUE) {
-		ENDS(p->value.key);
-		ENDS(p->value.text);
-	}
-	if (p->h.kind == RF_CTL_ROW_KEY) {
-		ENDS(p->key.print);
-		ENDS(p->key.from);
-		ENDS(p->key.text);
-	}
+}
+
+static void fuzz_status_entries(const uint8_t *data, size_t size)
+{
+	char *exact = memcpy(malloc(size ? size : 1), data, size);
+	struct rf_status_value entry;
+	size_t at = 0;
+
+	while (rf_status_read_entry(exact, size, &at, &entry) >= RF_ENTRY_OBJECT)
+		require(at <= size && strlen(entry.key) + strlen(entry.text) < at,
+			"an entry lies within the packet");
+	free(exact);
 }
 
 static void fuzz_packet(struct feed *f)
 {
-	struct rf_ctl_head h = {RF_CTL_MAGIC, RF_CTL_VERSION, feed_u8(f) % 16};
+	struct rf_ctl_head h = {RF_CTL_MAGIC, RF_CTL_VERSION, feed_u8(f) % 24};
 	size_t size = bytes_of(h.kind), most = 2 * sizeof(union rf_ctl_packet);
 	uint8_t *sent = malloc(most);
 	union rf_ctl_packet *p = malloc(sizeof(*p));
@@ -155,5 +157,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		fuzz_packet(&f);
 	else
 		fuzz_work_list(data + f.at, size - f.at, how == 3);
+	fuzz_status_entries(data, size);
 	return 0;
 }

@@ -98,20 +98,20 @@ static int connect_control_socket(void)
 	return -1;
 }
 
-/* Reads the node ID, the quorum area and the volume number from the daemon's status reply. */
+/* Reads the node ID, the quorum area and the volume number from the daemon. */
 static bool query_volume_identity(void)
 {
 	union {
 		struct rf_ctl_head h;
-		struct rf_ctl_area area;
-		struct rf_ctl_volume volume;
+		struct rf_ctl_member area;
+		struct rf_ctl_lease volume;
 		uint8_t bytes[4096];
 	} u;
-	struct rf_ctl_area areas[RF_AREAS_MAX] = {0};
+	struct rf_ctl_member areas[RF_AREAS_MAX] = {0};
 	uint32_t n = 0;
 	bool found = false;
 
-	if (!send_request(RF_CTL_STATUS, 0))
+	if (!send_request(RF_CTL_CLUSTER, 0))
 		return false;
 	while (recv(w.control, &u, sizeof(u), 0) > 0 && u.h.kind != RF_CTL_DONE) {
 		if (u.h.kind == RF_CTL_ROW_AREA && n < RF_AREAS_MAX)

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * rf-status-keys prints generated parts of the manual as Markdown. It first checks the status
- * key table against the JSON of two sets of sample rows, one in which every value is unknown
- * and one in which every value is known.
+ * key table against the JSON of sample objects.
  *
  * Without an option, it prints the sections VALUES and KEYS of ringfence-json(7). With
  * --fault-list, it prints the faults for ringfence-troubleshooting(7). With --faults, it prints
@@ -22,34 +21,18 @@
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 
-static const char *const object_paths[RF_STATUS_OBJECT_COUNT] = {
-	[RF_STATUS_ROOT] = "",
-	[RF_STATUS_DAEMON] = "daemon",
-	[RF_STATUS_REJECTED] = "daemon.rejected_by_reason",
-	[RF_STATUS_AREAS] = "areas",
-	[RF_STATUS_VOLUMES] = "volumes",
-	[RF_STATUS_FENCES] = "volumes.fences",
-	[RF_STATUS_NODES] = "nodes",
-	[RF_STATUS_DAMAGE] = "damage",
-	[RF_STATUS_KEYS] = "keys",
-	[RF_STATUS_REFUSED] = "refused",
-	[RF_STATUS_SERVICES] = "services",
-	[RF_STATUS_STANDBYS] = "standbys",
-	[RF_STATUS_EVENT] = "event",
-};
-
 static struct key {
 	enum rf_status_object object;
 	enum rf_status_type type;
 	const char *key, *unit, *null, *meaning;
-	bool is_from_core;
+	const char *condition; /* The C expression of a key that the daemon sends, or NULL. */
 	bool was_null, had_value;
 } keys[] = {
-#define KEY_ROW(of, key, type, unit, null, meaning, core) \
-	{RF_STATUS_##of, RF_STATUS_TYPE_##type, key, unit, null, meaning, .is_from_core = core},
-#define KEY(of, key, type, value, condition, ...) KEY_ROW(of, key, type, __VA_ARGS__, false)
-#define DAEMON_KEY(of, key, type, ...) KEY_ROW(of, key, type, __VA_ARGS__, true)
-#define CORE_KEY(of, key, type, value, condition, ...) KEY_ROW(of, key, type, __VA_ARGS__, true)
+#define KEY_ROW(of, key, type, unit, null, meaning, test) \
+	{RF_STATUS_##of, RF_STATUS_TYPE_##type, key, unit, null, meaning, .condition = test},
+#define KEY(of, key, type, value, condition, ...) \
+	KEY_ROW(of, key, type, __VA_ARGS__, #condition)
+#define TOOL_KEY(of, key, type, value, condition, ...) KEY_ROW(of, key, type, __VA_ARGS__, NULL)
 #include "daemon/lib/status/status_keys.def"
 };
 
@@ -100,7 +83,8 @@ static void check_key(const char *object, const char *key, struct json_object *v
 	size_t i;
 
 	for (i = 0; i < COUNT(keys); i++)
-		if (!strcmp(object_paths[keys[i].object], object) && !strcmp(keys[i].key, key))
+		if (!strcmp(rf_status_object_name(keys[i].object), object) &&
+		    !strcmp(keys[i].key, key))
 			break;
 	if (i == COUNT(keys)) {
 		found(object, key, "is printed but has no row in status_keys.def");
@@ -130,90 +114,36 @@ static void check_and_free(const char *object, struct json_object *o)
 	json_object_put(o);
 }
 
-/* Add the VALUE rows that a daemon sends for the sample rows in which every value is known. */
-static void add_core_values(struct control_status *s)
+/* Fill an object with a value for each key of its kind that the daemon sends. */
+static void add_sample_values(struct status_object *o, struct rf_status_value *values)
 {
-	static struct rf_ctl_value values[COUNT(keys)];
+	static const uint8_t uuid[RF_UUID_BYTES] = {1};
 
-	s->value = values;
-	for (const struct key *k = keys; k < keys + COUNT(keys); k++) {
-		struct rf_ctl_value *v = &values[s->values];
-
-		if (!k->is_from_core)
-			continue;
-		if (!rf_status_row_kind(k->object) || !rf_status_type_is_sendable(k->type)) {
-			found(object_paths[k->object], k->key,
-			      "has an object or a type that CORE_KEY does not support");
-			continue;
-		}
-		*v = (struct rf_ctl_value){.row_kind = rf_status_row_kind(k->object),
-					   .area = 1,
-					   .index = k->object == RF_STATUS_NODES,
-					   .is_known = 1};
-		snprintf(v->key, sizeof(v->key), "%s", k->key);
-		s->values++;
-	}
+	o->value = values;
+	for (const struct key *k = keys; k < keys + COUNT(keys); k++)
+		if (k->object == o->kind && k->condition)
+			values[o->values++] =
+				(struct rf_status_value){k->key, true, 1, "x", uuid};
 }
 
-/*
- * Check the JSON of the status. Each kind of row appears once with all values unknown and once
- * with all values known.
- */
+/* Check the JSON of a status that has one object of each kind, with all values known. */
 static void check_status(void)
 {
-	struct rf_ctl_area area[2] = {{.waiting = "x"},
-				      {.joined = 1, .node = 1, .nodes = 1, .incarnation = 1}};
-	struct rf_ctl_volume volume[2] = {{.role = RF_ROLE_JOINING},
-					  {.role = RF_ROLE_ACTIVE,
-					   .area = 1,
-					   .has_leader = 1,
-					   .owner = 1,
-					   .owner_incarnation = 1,
-					   .since_unix_ns = 1,
-					   .owner_host = "x",
-					   .driver = "x",
-					   .weakest = "x",
-					   .waiting = "x",
-					   .group = "x",
-					   .trouble_cause = "x",
-					   .trouble_device = "x",
-					   .trouble = "x"}};
-	struct rf_ctl_node node[2] = {
-		{.net_age_ms = -1, .disk_age_ms = -1},
-		{.area = 1, .node = 1, .host = "x", .incarnation = 1, .rtt_us = 1}};
-	struct rf_ctl_damage damage[2] = {{.disk = RF_CTL_UNKNOWN, .offset_bytes = UINT64_MAX},
-					  {.device = "x", .record = "x"}};
-	struct rf_ctl_fence fence = {.area = 1};
-	struct rf_ctl_key key[3] = {{.print = "x"},
-				    {.node = 1, .from = "x", .text = "x"},
-				    {.node = 1, .area = 1, .from = "x", .text = "x"}};
+	static struct rf_status_value values[RF_STATUS_SERVICES][COUNT(keys)];
+	struct status_object object[RF_STATUS_SERVICES] = {0};
 	struct service_report service[2] = {{.state = "x"},
 					    {.state = "x", .unit = "x", .text = "x"}};
 	struct standby_report standby[2] = {{"x", "x", 0}, {"x", "x", 1}};
-	struct control_status s = {.areas = 2,
+	struct control_status s = {.object = object,
 				   .standbys = 2,
 				   .standby = standby,
 				   .services = 2,
-				   .service = service,
-				   .volumes = 2,
-				   .nodes = 2,
-				   .damages = 2,
-				   .fences = 1,
-				   .keys = 3,
-				   .key = key,
-				   .area = area,
-				   .volume = volume,
-				   .node = node,
-				   .damage = damage,
-				   .fence = &fence};
+				   .service = service};
 
-	add_core_values(&s);
-	check_and_free("", json_status(&s));
-	s.daemon = (struct rf_ctl_daemon){
-		.paused_unix_ns = 1, .watchdog_text = "x", .watchdog_last = "x"};
-	area[0].nodes = 1;
-	volume[0].owner = 1;
-	node[1].seq = 1;
+	for (enum rf_status_object kind = RF_STATUS_DAEMON; kind < RF_STATUS_SERVICES; kind++) {
+		object[s.objects].kind = kind;
+		add_sample_values(&object[s.objects++], values[kind]);
+	}
 	check_and_free("", json_status(&s));
 }
 
@@ -240,17 +170,18 @@ static void check_key_table(void)
 {
 	for (size_t i = 0; i < COUNT(keys); i++) {
 		const struct key *k = &keys[i];
-		const char *object = object_paths[k->object];
+		const char *object = rf_status_object_name(k->object);
+		const bool is_nullable =
+			k->condition ? strcmp(k->condition, "true") != 0 : k->was_null;
 
 		if (!k->was_null && !k->had_value)
 			found(object, k->key, "is in status_keys.def but is never printed");
-		else if (k->was_null && !k->null[0] && !k->is_from_core)
+		else if (is_nullable && !k->null[0])
 			found(object, k->key,
 			      "can be null, but status_keys.def does not document when");
-		else if (k->null[0] && !(k->was_null && k->had_value))
+		else if (k->null[0] && !(is_nullable && k->had_value))
 			found(object, k->key,
-			      "is documented as nullable, but the sample rows do not produce "
-			      "both forms");
+			      "is documented as nullable, but does not have both forms");
 	}
 }
 
@@ -374,15 +305,17 @@ static const char *get_unit_name(const struct key *k)
 	switch (k->type) {
 	case RF_STATUS_TYPE_BOOL:
 		return "bool";
-	case RF_STATUS_TYPE_TEXT:
-	case RF_STATUS_TYPE_UUID:
-		return "text";
+	case RF_STATUS_TYPE_INT:
+	case RF_STATUS_TYPE_U64:
+	case RF_STATUS_TYPE_INCARNATION:
+	case RF_STATUS_TYPE_SCHEMA:
+		return k->unit[0] ? k->unit : "number";
 	case RF_STATUS_TYPE_OBJECT:
 		return "object";
 	case RF_STATUS_TYPE_LIST:
 		return "list";
 	default:
-		return k->unit[0] ? k->unit : "number";
+		return "text";
 	}
 }
 
@@ -419,7 +352,7 @@ static void print_status_keys(void)
 	puts("\n## KEYS");
 	for (const struct key *k = keys; k < keys + COUNT(keys); k++) {
 		if (k->object != object)
-			printf("\n### %s\n", object_paths[object = k->object]);
+			printf("\n### %s\n", rf_status_object_name(object = k->object));
 		print_key(k);
 	}
 }

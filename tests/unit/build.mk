@@ -8,6 +8,7 @@ rf_unit_archives_core := librf-core librf-format
 rf_unit_archives_daemon := librf-daemon librf-core libringfence $(RF_LIB)
 rf_unit_archives_fencer := librf-fencer $(RF_LIB)
 rf_unit_archives_cli := librf-cli librf-tools libringfence $(RF_LIB)
+rf_unit_archives_status := librf-cli librf-tools librf-daemon librf-core libringfence $(RF_LIB)
 rf_unit_archives_library := libringfence
 rf_unit_archives_lvm := librf-lvm $(RF_LIB)
 
@@ -15,6 +16,7 @@ rf_unit_pkgs_lib := libsodium inih
 rf_unit_pkgs_daemon := liburing libsodium inih
 rf_unit_pkgs_fencer := libsodium
 rf_unit_pkgs_cli := $(RF_CLI_PKGS)
+rf_unit_pkgs_status := $(RF_CLI_PKGS)
 
 rf_unit_test = $(eval $(call rf_test,$(subst _,-,$(patsubst test_%.c,%,$(firstword $(2)))),\
 	$(addprefix tests/unit/,$(2)),$(rf_unit_archives_$(1)),$(rf_unit_pkgs_$(1))))
@@ -52,6 +54,7 @@ $(call rf_unit_test,daemon,test_config.c)
 $(call rf_unit_test,daemon,test_config_volumes.c support.c)
 $(call rf_unit_test,daemon,test_control.c control_support.c)
 $(call rf_unit_test,daemon,test_control_state.c control_support.c)
+$(call rf_unit_test,daemon,test_control_stream.c control_support.c)
 $(call rf_unit_test,daemon,test_faults.c support.c)
 $(call rf_unit_test,daemon,test_metrics_counters.c support.c)
 $(call rf_unit_test,daemon,test_disk.c)
@@ -70,7 +73,7 @@ $(call rf_unit_test,daemon,test_check_results.c)
 $(call rf_unit_test,daemon,test_aead.c)
 $(call rf_unit_test,daemon,test_client_limit.c control_support.c)
 $(call rf_unit_test,daemon,test_seen_epochs.c)
-$(call rf_unit_test,daemon,test_status.c core_joined.c support.c)
+$(call rf_unit_test,daemon,test_status.c)
 $(call rf_unit_test,daemon,test_fault_notify.c core_joined.c support.c)
 $(call rf_unit_test,daemon,test_leaderless.c core_joined.c support.c)
 $(call rf_unit_test,daemon,test_watchdog.c support.c)
@@ -113,7 +116,7 @@ $(call rf_unit_test,fencer,test_pr_probe.c pr_target.c)
 $(call rf_unit_test,fencer,test_pr_removal.c pr_target.c)
 
 $(call rf_unit_test,cli,test_cli.c)
-$(call rf_unit_test,cli,test_status_json.c)
+$(call rf_unit_test,status,test_status_json.c)
 $(call rf_unit_test,cli,test_device_stack.c)
 $(call rf_unit_test,cli,test_service_files.c)
 $(call rf_unit_test,cli,test_locate.c area_fixture.c)

@@ -71,17 +71,20 @@ static uint64_t mock_obstacles(void *w, uint32_t volume, uint32_t n)
 	return 1ull << (40 + n);
 }
 
-static void mock_status(void *w, int volume, rf_control_row_fn row, void *client)
+static void mock_lease(void *w, uint32_t volume, rf_control_row_fn row, void *client)
 {
-	struct rf_ctl_volume v = {.h.kind = RF_CTL_ROW_VOLUME};
-	struct rf_ctl_value value = {.h.kind = RF_CTL_ROW_VALUE};
+	struct rf_ctl_lease v = {.h.kind = RF_CTL_ROW_VOLUME, .volume = volume};
 
 	(void)w;
-	for (unsigned i = 0; i < (volume < 0 ? test_env.rows : 1); i++) {
-		v.volume = volume < 0 ? i : (unsigned)volume;
-		if (!row(client, &v, sizeof(v)) || !row(client, &value, sizeof(value)))
-			return;
-	}
+	row(client, &v, sizeof(v));
+}
+
+static bool mock_status(void *w, uint32_t step, rf_control_row_fn row, void *client)
+{
+	test_env.steps++;
+	if (step < test_env.rows)
+		mock_lease(w, step, row, client);
+	return step < test_env.rows;
 }
 
 static int mock_admin(void *w, uint32_t verb, uint32_t volume, uint32_t n)
@@ -138,14 +141,14 @@ static int mock_reload(void *w)
 	return test_env.refuse;
 }
 
-static void mock_metrics(void *w, rf_control_row_fn row, void *client)
+static bool mock_metrics(void *w, uint32_t step, rf_control_row_fn row, void *client)
 {
 	struct rf_ctl_metric m = {.h.kind = RF_CTL_ROW_METRIC, .metric = RF_METRIC_EPOCH};
 
 	(void)w;
-	for (m.value = 7; m.value < 9; m.value++)
-		if (!row(client, &m, sizeof(m)))
-			return;
+	for (m.value = 7; !step && m.value < 9; m.value++)
+		row(client, &m, sizeof(m));
+	return !step;
 }
 
 const struct rf_control_ops control_ops = {.find_volume = mock_find_volume,
@@ -155,6 +158,8 @@ const struct rf_control_ops control_ops = {.find_volume = mock_find_volume,
 					   .pick_handover_target = handover_best,
 					   .get_obstacles = mock_obstacles,
 					   .status = mock_status,
+					   .cluster = mock_status,
+					   .lease = mock_lease,
 					   .admin = mock_admin,
 					   .on_quiet = mock_quiet,
 					   .read_state = mock_read_state,

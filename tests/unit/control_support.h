@@ -23,7 +23,8 @@ struct control_fixture {
 	unsigned quiet;
 	uint32_t quiet_volume;
 	uint64_t quiet_epoch;
-	unsigned rows;
+	unsigned rows;  /* A streamed status has this many steps of one row. */
+	unsigned steps; /* Counts the steps that the server has requested. */
 	unsigned reads;
 	bool read_is_pending;
 	unsigned changes;
@@ -39,9 +40,9 @@ union control_packet {
 	struct rf_ctl_head h;
 	struct rf_ctl_done done;
 	struct rf_ctl_event event;
-	struct rf_ctl_volume volume;
+	struct rf_ctl_lease volume;
 	struct rf_ctl_data data;
-	struct rf_ctl_value value;
+	struct rf_ctl_obstacles obstacles;
 	char bytes[8192];
 };
 extern union control_packet got;

@@ -186,7 +186,7 @@ enum daemon { SILENT, CLOSES, NOISE, SHORT, NEWER, NO_ROWS, ENDLESS_TEXT, ENDLES
 static void answer(int fd, enum daemon kind)
 {
 	struct rf_ctl_done done = {.h = {RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_DONE}};
-	struct rf_ctl_daemon row;
+	struct rf_ctl_lease row;
 	char noise[100];
 
 	memset(noise, 0x5a, sizeof(noise));
@@ -207,7 +207,8 @@ static void answer(int fd, enum daemon kind)
 		break;
 	case ENDLESS_ROW:
 		memset(&row, 'x', sizeof(row));
-		row.h = (struct rf_ctl_head){RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_ROW_DAEMON};
+		row.h = (struct rf_ctl_head){RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_ROW_VOLUME};
+		strcpy(row.name, "vol0");
 		assert_true(send(fd, &row, sizeof(row), MSG_NOSIGNAL) > 0);
 		break;
 	case ENDLESS_TEXT:
@@ -262,7 +263,7 @@ static void control_socket(void **state)
 		{NO_ROWS, RF_EXIT_NO_SUCH, "is not configured"},
 		{ENDLESS_TEXT, RF_EXIT_NO, "xxx"},
 	};
-	struct rf_ctl_volume v;
+	struct rf_ctl_lease v;
 	char path[64];
 	size_t i;
 	pid_t pid;
@@ -271,31 +272,26 @@ static void control_socket(void **state)
 	for (i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
 		pid = serve(path, t[i].kind);
 		said[0] = 0;
-		assert_int_equal(control_get_volume("vol0", &v), t[i].code);
+		assert_int_equal(control_get_lease("vol0", &v, false), t[i].code);
 		assert_non_null(strstr(said, t[i].words));
 		assert_int_equal(waitpid(pid, NULL, 0), pid);
 		unlink(path);
 	}
-	assert_int_equal(control_get_volume("vol0", &v), RF_EXIT_UNREACHABLE);
+	assert_int_equal(control_get_lease("vol0", &v, false), RF_EXIT_UNREACHABLE);
 	assert_non_null(strstr(said, "Check that ringfenced is running"));
 }
 
 /* Every text of a row ends, whatever was sent. */
 static void status_strings_are_terminated(void **state)
 {
-	struct control_status s;
+	struct rf_ctl_lease v;
 	char path[64];
 	pid_t pid = serve(path, ENDLESS_ROW);
 
 	(void)state;
-	assert_int_equal(control_get_status(&s), 0);
-	assert_int_equal(strnlen(s.daemon.release, sizeof(s.daemon.release)),
-			 sizeof(s.daemon.release) - 1);
-	assert_int_equal(strnlen(s.daemon.watchdog_text, RF_CTL_TEXT_BYTES),
-			 RF_CTL_TEXT_BYTES - 1);
-	assert_int_equal(strnlen(s.daemon.watchdog_last, RF_CTL_TEXT_BYTES),
-			 RF_CTL_TEXT_BYTES - 1);
-	control_status_free(&s);
+	assert_int_equal(control_get_lease("vol0", &v, false), 0);
+	assert_int_equal(strnlen(v.owner_host, sizeof(v.owner_host)), sizeof(v.owner_host) - 1);
+	assert_int_equal(strnlen(v.driver, sizeof(v.driver)), sizeof(v.driver) - 1);
 	assert_int_equal(waitpid(pid, NULL, 0), pid);
 	unlink(path);
 }

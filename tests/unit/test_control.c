@@ -97,7 +97,7 @@ static void replies_to_status(void **state)
 	int fd = control_open_client();
 
 	(void)state;
-	test_env.rows = 256; /* all at once, before the client reads any */
+	test_env.rows = 256;
 	control_query(fd, &q);
 	for (unsigned i = 0; i < 256; i++) {
 		assert_int_equal(control_next(fd), RF_CTL_ROW_VOLUME);
@@ -121,45 +121,67 @@ static void replies_to_status(void **state)
 	close(fd);
 }
 
-/* Programs with a client of the first release take rows of that size only. */
-static void sends_full_rows_on_request(void **state)
+/* Programs that hold a lease or a lock keep the library of release 0.4.0 during an upgrade. */
+static void lease_rows_keep_their_layout(void **state)
 {
-	static const uint32_t asks[] = {0, RF_CTL_WHOLE_ROWS, 0};
-	struct rf_ctl_request q = control_init_request(RF_CTL_VOLUME, "b");
-	int fd = control_open_client();
+	static const size_t offsets[][2] = {
+		{offsetof(struct rf_ctl_member, cluster), 8},
+		{offsetof(struct rf_ctl_member, area_uuid), 88},
+		{offsetof(struct rf_ctl_member, incarnation), 104},
+		{offsetof(struct rf_ctl_member, node), 120},
+		{offsetof(struct rf_ctl_member, heartbeat_ms), 136},
+		{offsetof(struct rf_ctl_member, lease_ms), 144},
+		{offsetof(struct rf_ctl_member, inflight_ms), 164},
+		{offsetof(struct rf_ctl_lease, name), 8},
+		{offsetof(struct rf_ctl_lease, epoch), 72},
+		{offsetof(struct rf_ctl_lease, owner_incarnation), 80},
+		{offsetof(struct rf_ctl_lease, lease_left_ms), 96},
+		{offsetof(struct rf_ctl_lease, grace_ms), 112},
+		{offsetof(struct rf_ctl_lease, area), 120},
+		{offsetof(struct rf_ctl_lease, volume), 124},
+		{offsetof(struct rf_ctl_lease, owner), 128},
+		{offsetof(struct rf_ctl_lease, cause), 132},
+		{offsetof(struct rf_ctl_lease, can), 140},
+		{offsetof(struct rf_ctl_lease, role), 144},
+		{offsetof(struct rf_ctl_lease, has_leader), 147},
+		{offsetof(struct rf_ctl_lease, owner_host), 156},
+		{offsetof(struct rf_ctl_lease, driver), 220},
+		{offsetof(struct rf_ctl_peer, area), 88},
+		{offsetof(struct rf_ctl_peer, node), 92},
+		{offsetof(struct rf_ctl_peer, state), 96},
+		{offsetof(struct rf_ctl_peer, net_age_ms), 104},
+	};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(asks) / sizeof(asks[0]); i++) {
-		q.node = asks[i];
-		memset(&got, 'x', sizeof(got)); /* and stays where nothing came */
-		control_query(fd, &q);
-		assert_int_equal(control_next(fd), RF_CTL_ROW_VOLUME);
-		assert_int_equal(got.volume.waiting[0], asks[i] ? 0 : 'x');
-		assert_int_equal(control_next(fd), RF_CTL_DONE);
-	}
-	close(fd);
+	for (size_t i = 0; i < sizeof(offsets) / sizeof(*offsets); i++)
+		assert_int_equal(offsets[i][0], offsets[i][1]);
 }
 
-/* Released clients reject a kind of row that they do not know. */
-static void value_rows_are_sent_only_on_request(void **state)
+/* Of the commands of release 0.4.0 that ask for the whole status, only `ringfence run` gets
+ * rows. */
+static void rejects_outdated_status_requests(void **state)
 {
-	static const uint64_t epochs[] = {0, RF_CTL_WITH_VALUES, 7};
-	struct rf_ctl_request q = control_init_request(RF_CTL_VOLUME, "b");
-	int fd = control_open_client();
+	static const uint16_t removed_verbs[] = {17, 18, 19, 27};
+	struct rf_ctl_request q = control_init_request(RF_CTL_CLUSTER, "");
+	int fd = control_open_client(), run = control_open_client();
 
 	(void)state;
-	q.node = RF_CTL_WHOLE_ROWS;
-	for (size_t i = 0; i < sizeof(epochs) / sizeof(epochs[0]); i++) {
-		bool wants_values = epochs[i] == RF_CTL_WITH_VALUES;
-
-		q.epoch = epochs[i];
-		control_query(fd, &q);
-		assert_int_equal(control_next(fd), RF_CTL_ROW_VOLUME);
-		if (wants_values)
-			assert_int_equal(control_next(fd), RF_CTL_ROW_VALUE);
-		assert_int_equal(control_next(fd), RF_CTL_DONE);
-		assert_int_equal(got.done.rows, 1 + wants_values);
+	for (size_t i = 0; i < sizeof(removed_verbs) / sizeof(*removed_verbs); i++) {
+		assert_int_equal(control_code_of(fd, removed_verbs[i], "a"), RF_EXIT_BAD_VALUE);
+		assert_non_null(strstr(got.done.text, "older than ringfenced"));
 	}
+	test_env.rows = 1;
+	q.node = 1;
+	q.epoch = UINT64_MAX;
+	control_query(fd, &q);
+	assert_int_equal(control_next(fd), RF_CTL_DONE);
+	assert_int_equal(got.done.code, RF_EXIT_BAD_VALUE);
+	assert_int_equal(control_code_of(run, RF_CTL_RUN, "a"), RF_EXIT_YES);
+	control_query(fd, &q);
+	assert_int_equal(control_next(fd), RF_CTL_ROW_VOLUME);
+	assert_int_equal(control_next(fd), RF_CTL_DONE);
+	assert_int_equal(got.done.code, RF_EXIT_YES);
+	close(run);
 	close(fd);
 }
 
@@ -437,23 +459,18 @@ static void handover_without_target_picks_best(void **state)
 	close(fd);
 }
 
-static void handover_check_replies_with_a_value(void **state)
+static void handover_check_reports_obstacles(void **state)
 {
 	struct rf_ctl_request q = control_init_request(RF_CTL_CHECK_HANDOVER, "b");
 	int fd = control_open_client();
 
 	(void)state;
-	test_env.best = 2;
-	control_query(fd, &q);
-	assert_int_equal(control_next(fd), RF_CTL_DONE);
-	q.epoch = RF_CTL_WITH_VALUES;
 	for (int best = 2; best >= 0; best -= 2) {
 		test_env.best = (uint32_t)best;
 		control_query(fd, &q);
-		assert_int_equal(control_next(fd), RF_CTL_ROW_VALUE);
-		assert_string_equal(got.value.key, "obstacles");
-		assert_int_equal(got.value.index, best);
-		assert_int_equal(got.value.number, 1ull << (40 + best));
+		assert_int_equal(control_next(fd), RF_CTL_ROW_OBSTACLES);
+		assert_int_equal(got.obstacles.node, best);
+		assert_int_equal(got.obstacles.obstacles, 1ull << (40 + best));
 		assert_int_equal(control_next(fd), RF_CTL_DONE);
 		assert_int_equal(got.done.code, best ? RF_EXIT_YES : RF_EXIT_AGAIN);
 	}
@@ -605,8 +622,8 @@ int main(void)
 		SERVED(has_the_right_modes),
 		SERVED(replaces_a_stale_socket_only),
 		SERVED(replies_to_status),
-		SERVED(sends_full_rows_on_request),
-		SERVED(value_rows_are_sent_only_on_request),
+		SERVED(lease_rows_keep_their_layout),
+		SERVED(rejects_outdated_status_requests),
 		SERVED(sends_metrics),
 		SERVED(refuses_hostile_packets),
 		SERVED(only_root_changes_anything),
@@ -616,7 +633,7 @@ int main(void)
 		SERVED(resign_waits_for_the_release),
 		SERVED(handover_names_a_node),
 		SERVED(handover_without_target_picks_best),
-		SERVED(handover_check_replies_with_a_value),
+		SERVED(handover_check_reports_obstacles),
 		SERVED(handover_completes_with_next_leader),
 		SERVED(run_is_quiet_only_when_all_are),
 		SERVED(reload_replies_after_reading),

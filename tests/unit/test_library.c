@@ -83,12 +83,12 @@ static void done(int fd, uint32_t code)
 
 static void give_volume(int fd)
 {
-	struct rf_ctl_volume v = {.epoch = told->epoch,
-				  .role = told->closes  ? RF_ROLE_CLOSING
-					  : told->leads ? RF_ROLE_ACTIVE
-							: RF_ROLE_FOLLOWER,
-				  .lease_left_ms = told->left_ms,
-				  .grace_ms = told->grace_ms};
+	struct rf_ctl_lease v = {.epoch = told->epoch,
+				 .role = told->closes  ? RF_ROLE_CLOSING
+					 : told->leads ? RF_ROLE_ACTIVE
+						       : RF_ROLE_FOLLOWER,
+				 .lease_left_ms = told->left_ms,
+				 .grace_ms = told->grace_ms};
 
 	if (told->lease_end_ns) {
 		poll(NULL, 0, 100);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests what daemon/control/status.c reports as the weakest part of a volume's fence. */
+/* Tests what daemon/control/fence_text.c reports as the weakest part of a volume's fence. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +9,6 @@
 
 #include <cmocka.h>
 
-#include "core_harness.h"
 #include "ringfence/fence.h"
 #include "daemon/control/status.h"
 
@@ -40,8 +39,8 @@ static void reports_weakest_fence(void **state)
 	begins("target", STORAGE | RF_FENCE_CAN_DRAIN, "target: ");
 	begins("gate", GATE, "host gate: ");
 	begins("gate", RF_FENCE_CAN_DEADLINE, "host gate without drain: ");
-	begins("gate", GATE | RF_FENCE_DEADLINE_ONLY, "stock host gate (dm-flakey): ");
-	begins("reservation", 0, "the fencer has not said what it can do: ");
+	begins("gate", GATE | RF_FENCE_DEADLINE_ONLY, "host gate (dm-flakey): ");
+	begins("reservation", 0, "unknown: ");
 }
 
 /* Rule PROVEN: a reservation that was not verified counts for nothing, whatever it could do. */
@@ -136,50 +135,9 @@ static void hosts_with_different_fences(void **state)
 	}
 }
 
-static bool save_margin_value(void *saved, void *row, size_t bytes)
-{
-	const struct rf_ctl_value *value = row;
-
-	assert_int_equal(bytes, sizeof(*value));
-	if (!strcmp(value->key, "margin_min_ms"))
-		*(struct rf_ctl_value *)saved = *value;
-	return true;
-}
-
-/* Current tools read the margin from its VALUE row, and released tools from the VOLUME row. */
-static void core_value_matches_fixed_row(void **state)
-{
-	const struct rf_status_volume_info about = {.name = "vol0", .node = 1, .area = 3};
-	struct rf_core *core = core_joined();
-	struct volume *v = &core->volume[0];
-	struct rf_ctl_value value = {.is_known = true};
-	struct rf_ctl_volume row;
-
-	(void)state;
-	assert_true(rf_status_send_values(core, RF_STATUS_VOLUMES, 3, 0, save_margin_value,
-					  &value));
-	assert_false(value.is_known);
-
-	v->role = RF_ROLE_ACTIVE;
-	v->leadership.is_slot_open = true;
-	v->leadership.epoch = 1;
-	v->lease.deadline_ns = core->now;
-	v->lease.margin_min_ns = -7000000;
-	assert_true(rf_status_send_values(core, RF_STATUS_VOLUMES, 3, 0, save_margin_value,
-					  &value));
-	rf_status_fill_volume(&row, core, &core->super, &about, core->now);
-	assert_true(value.is_known);
-	assert_int_equal(value.row_kind, RF_CTL_ROW_VOLUME);
-	assert_int_equal(value.area, 3);
-	assert_int_equal(value.number, -7);
-	assert_int_equal(row.margin_min_ms, -7);
-	free(core);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(core_value_matches_fixed_row),
 		cmocka_unit_test(reports_weakest_fence),
 		cmocka_unit_test(reports_only_effective_protection),
 		cmocka_unit_test(describes_inflight_time),

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests the JSON that tools/cli/lib/status/status_json.c generates from the key table. */
+/* Tests the way of the status from the daemon's facts to typed values and JSON. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "daemon/control/status.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/status/status_json.h"
 
@@ -45,74 +46,144 @@ static void event_has_all_keys_in_order(void **state)
 	json_object_put(doc);
 }
 
-static void rows_go_to_their_lists(void **state)
+static bool receive_values(void *status, void *row, size_t bytes)
 {
-	struct rf_ctl_volume volumes[] = {{.volume = 0}, {.volume = 1}};
-	struct rf_ctl_fence fence = {.volume = 1, .node = 3, .fenced = RF_FENCED_GATE};
-	struct rf_ctl_key keys[] = {{.node = 2, .id = 8}, {.id = 7, .print = "ab"}};
-	const struct control_status s = {.volumes = 2,
-					 .volume = volumes,
-					 .fences = 1,
-					 .fence = &fence,
-					 .keys = 2,
-					 .key = keys};
-	struct json_object *doc = json_status(&s), *single = out_doc();
+	const struct rf_ctl_values *values = row;
+
+	assert_int_equal(bytes, offsetof(struct rf_ctl_values, entries) + values->length);
+	status_add_values(status, values);
+	return true;
+}
+
+static const struct rf_volume_facts leader = {.has_started = true,
+					      .now_ns = 9000000,
+					      .name = "vol1",
+					      .group = "",
+					      .owner_host = "a",
+					      .number = 1,
+					      .core = {.role = RF_ROLE_ACTIVE,
+						       .has_leader = true,
+						       .owner = 2,
+						       .epoch = UINT64_MAX,
+						       .can = RF_FENCE_CAN_DRAIN,
+						       .lease_ns = 4000000,
+						       .margin_min_ns = -7000000}};
+
+static void objects_go_to_their_lists(void **state)
+{
+	const struct rf_volume_facts joining = {.name = "vol0", .group = "", .owner_host = ""};
+	struct json_object *doc, *single = out_doc();
+	struct control_status s = {0};
+	struct rf_value_writer w;
 
 	(void)state;
+	rf_values_init(&w, receive_values, &s);
+	rf_status_send_daemon(&w, &(struct rf_daemon_facts){.pid = 5, .rejected = {1, 2}});
+	rf_status_send_key(&w, &(struct rf_key_status){.id = 7, .print = "ab"});
+	rf_status_send_refused(&w, &(struct rf_refused_node){.node = 2, .id = 8});
+	rf_status_send_damage(&w, &(struct rf_ctl_damage){.disk = RF_NO_DISK, .text = "bad"});
+	rf_status_send_volume(&w, &joining);
+	rf_status_send_volume(&w, &leader);
+	rf_status_send_fence(&w, &(struct rf_fence_facts){3, RF_FENCED_GATE});
+	rf_values_flush(&w);
+	assert_true(status_decode(&s));
+	doc = json_status(&s);
+	assert_json_at(doc, "/daemon/datagrams_rejected", "3");
+	assert_json_at(doc, "/daemon/rejected_by_reason/magic", "2");
+	assert_json_at(doc, "/daemon/watchdog", "null");
 	assert_json_at(doc, "/volumes/0/fences", "[]");
+	assert_json_at(doc, "/volumes/0/epoch", "null");
+	assert_json_at(doc, "/volumes/0/margin_min_ms", "null");
 	assert_json_at(doc, "/volumes/1/fences", "[{\"node\":3,\"fence\":\"gate\"}]");
+	assert_json_at(doc, "/volumes/1/role", "\"active\"");
+	assert_json_at(doc, "/volumes/1/margin_min_ms", "-7");
 	assert_json_at(doc, "/keys", "[{\"key\":7,\"fingerprint\":\"ab\"}]");
 	assert_json_at(doc, "/refused/0/key", "8");
-	json_volume(single, &s, &volumes[1]);
+	assert_json_at(doc, "/damage/0/disk", "null");
+	assert_null(strstr(json_object_to_json_string(doc), "fence_capabilities"));
+	assert_int_equal(s.damage[0].disk, RF_NO_DISK);
+	assert_int_equal(s.key[1].node, 2);
+	json_volume(single, &s, &s.volume[1]);
 	assert_false(json_object_object_get_ex(single, "fences", NULL));
 	json_object_put(single);
 	json_object_put(doc);
+	control_status_free(&s);
 }
 
-/* A VALUE row applies to one key of one object. Without it, the fixed-size row applies. */
-static void named_values_override_fixed_rows(void **state)
+static void objects_continue_in_the_next_packet(void **state)
 {
-	struct rf_ctl_area areas[2] = {0};
-	struct rf_ctl_node nodes[] = {{.node = 1}, {.node = 2}};
-	struct rf_ctl_volume volumes[] = {
-		{.volume = 1, .role = RF_ROLE_ACTIVE, .margin_min_ms = 10},
-		{.volume = 1, .area = 1, .role = RF_ROLE_ACTIVE, .margin_min_ms = 11},
-		{.volume = 2, .role = RF_ROLE_ACTIVE, .margin_min_ms = 12}};
-	struct rf_ctl_value values[] = {
-		{.row_kind = RF_CTL_ROW_NODE, .index = 1, .key = "margin_min_ms"},
-		{.row_kind = RF_CTL_ROW_VOLUME, .index = 1, .key = "of_a_later_release"},
-		{.row_kind = RF_CTL_ROW_VOLUME, .index = 2, .key = "margin_min_ms"},
-		{{0}, RF_CTL_ROW_VOLUME, 1, 1, true, (uint64_t)-5, "margin_min_ms", ""},
-		{{0}, RF_CTL_ROW_AREA, 1, 0, true, 0, "waiting", "for a disk"},
-		{{0}, RF_CTL_ROW_NODE, 0, 2, true, 9, "rtt_us", ""}};
-	const struct control_status s = {.areas = 2,
-					 .area = areas,
-					 .nodes = 2,
-					 .node = nodes,
-					 .volumes = 3,
-					 .volume = volumes,
-					 .values = 6,
-					 .value = values};
-	struct json_object *doc = json_status(&s);
+	struct control_status s = {0};
+	struct rf_value_writer w;
 
 	(void)state;
-	assert_json_at(doc, "/volumes/0/margin_min_ms", "10");
-	assert_json_at(doc, "/volumes/1/margin_min_ms", "-5");
-	assert_json_at(doc, "/volumes/2/margin_min_ms", "null");
-	assert_json_at(doc, "/areas/0/waiting", "null");
-	assert_json_at(doc, "/areas/1/waiting", "\"for a disk\"");
-	assert_json_at(doc, "/nodes/0/rtt_us", "null");
-	assert_json_at(doc, "/nodes/1/rtt_us", "9");
-	assert_null(strstr(json_object_to_json_string(doc), "of_a_later_release"));
+	rf_values_init(&w, receive_values, &s);
+	for (unsigned i = 0; i < RF_VOLUMES_MAX; i++)
+		rf_status_send_volume(&w, &leader);
+	rf_values_flush(&w);
+	assert_true(status_decode(&s));
+	assert_true(s.packets > 1);
+	assert_int_equal(s.volumes, RF_VOLUMES_MAX);
+	for (const struct rf_ctl_volume *v = s.volume; v < s.volume + s.volumes; v++) {
+		assert_string_equal(v->name, "vol1");
+		assert_int_equal(v->role, RF_ROLE_ACTIVE);
+		assert_int_equal(v->epoch, UINT64_MAX);
+		assert_int_equal(v->lease_left_ms, -5);
+		assert_int_equal(v->can, RF_FENCE_CAN_DRAIN);
+	}
+	control_status_free(&s);
+}
+
+static void unknown_names_are_ignored(void **state)
+{
+	static const struct rf_ctl_values later = {.length = 17,
+						   .entries = "later\0\xff\xffvolume\0\0"};
+	struct control_status s = {0};
+	struct rf_value_writer w;
+	struct json_object *doc;
+
+	(void)state;
+	rf_values_init(&w, receive_values, &s);
+	rf_status_send_volume(&w, &leader);
+	rf_values_add(&w, RF_STATUS_TYPE_INT, RF_STATUS_VALUE("later", INT, 1, true));
+	rf_values_flush(&w);
+	status_add_values(&s, &later);
+	assert_true(status_decode(&s));
+	doc = json_status(&s);
+	assert_json_at(doc, "/volumes/0/volume", "\"vol1\"");
+	assert_null(strstr(json_object_to_json_string(doc), "later"));
 	json_object_put(doc);
+	control_status_free(&s);
+}
+
+static void truncated_entries_are_rejected(void **state)
+{
+	struct rf_value_writer w;
+	uint32_t whole, object;
+
+	(void)state;
+	rf_values_init(&w, NULL, NULL);
+	rf_values_begin_object(&w, RF_STATUS_NODES);
+	object = w.packet.length;
+	rf_values_add(&w, RF_STATUS_TYPE_INT, RF_STATUS_VALUE("node", INT, 1, true));
+	whole = w.packet.length;
+	for (w.packet.length = 1; w.packet.length <= whole; w.packet.length++) {
+		struct control_status s = {0};
+
+		status_add_values(&s, &w.packet);
+		assert_int_equal(status_decode(&s),
+				 w.packet.length == object || w.packet.length == whole);
+		control_status_free(&s);
+	}
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(event_has_all_keys_in_order),
-		cmocka_unit_test(rows_go_to_their_lists),
-		cmocka_unit_test(named_values_override_fixed_rows),
+		cmocka_unit_test(objects_go_to_their_lists),
+		cmocka_unit_test(objects_continue_in_the_next_packet),
+		cmocka_unit_test(unknown_names_are_ignored),
+		cmocka_unit_test(truncated_entries_are_rejected),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

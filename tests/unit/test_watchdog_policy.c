@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "daemon/lib/status/findings.h"
 #include "daemon/node/daemon.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/pause.h"
@@ -149,10 +150,10 @@ static void make(enum rf_config_watchdog mode)
 
 static bool shown(uint32_t watchdog, const char *text)
 {
-	struct rf_ctl_daemon row = {0};
+	struct rf_watchdog_status row = {0};
 
 	rf_watchdog_fill_status(&d, &row);
-	return row.watchdog == watchdog && !strcmp(row.watchdog_text, text);
+	return row.state == watchdog && !strcmp(row.reason, text);
 }
 
 static void turn(void)

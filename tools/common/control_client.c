@@ -47,6 +47,37 @@ int control_init_request(struct rf_ctl_request *request, unsigned verb, const ch
 	return 0;
 }
 
+struct row_counter {
+	rf_ctl_row row;
+	void *arg;
+	unsigned rows;
+};
+
+static void count_reply_row(void *arg, const union rf_ctl_packet *p)
+{
+	struct row_counter *counter = arg;
+
+	counter->rows++;
+	if (counter->row)
+		counter->row(counter->arg, p);
+}
+
+/* Reads a reply, which may take any time as long as its rows keep arriving. Returns 0 or
+ * -errno. */
+static int read_reply(int fd, uint32_t timeout_ms, rf_ctl_row row, void *arg,
+		      struct rf_ctl_done *done)
+{
+	struct row_counter counter = {row, arg, 0};
+	int rc;
+
+	do {
+		counter.rows = 0;
+		rc = rf_ctl_read_reply(fd, (long long)timeout_ms + RF_CTL_REPLY_TIMEOUT_MS,
+				       count_reply_row, &counter, done);
+	} while (rc == -ETIMEDOUT && counter.rows && !timeout_ms);
+	return rc;
+}
+
 /*
  * Sends a request and reads the reply. The daemon's reply text is copied to `text` unless
  * `text` is NULL. Returns an exit code.
@@ -58,9 +89,7 @@ static int exchange_request(int fd, struct rf_ctl_request *request, const void *
 	int rc = rf_ctl_send(fd, request, data, bytes);
 
 	if (!rc)
-		rc = rf_ctl_read_reply(fd,
-				       (long long)request->timeout_ms + RF_CTL_REPLY_TIMEOUT_MS,
-				       row, arg, &done);
+		rc = read_reply(fd, request->timeout_ms, row, arg, &done);
 	if (rc)
 		return quiet ? RF_EXIT_UNREACHABLE : control_fail_unreachable(rc);
 	if (text)
@@ -155,46 +184,127 @@ int control_query_data(struct rf_ctl_request *request, const void *data, size_t 
 	return connect_and_query(request, data, bytes, NULL, NULL, text);
 }
 
-struct volume_reply {
-	struct rf_ctl_volume *to;
-	unsigned rows;
+static int query_rows(unsigned verb, const char *volume, rf_ctl_row row, void *arg, bool quiet)
+{
+	struct rf_ctl_request request;
+	int rc = control_init_request(&request, verb, volume);
+
+	if (rc)
+		return rc;
+	return quiet ? control_query_quiet(&request, row, arg)
+		     : control_query(&request, row, arg);
+}
+
+static int fail_unknown_volume(const char *name, bool quiet)
+{
+	return quiet ? RF_EXIT_NO_SUCH
+		     : fail(RF_EXIT_NO_SUCH,
+			    "Volume \"%s\" is not configured on this host. Run `ringfence "
+			    "status` to "
+			    "list the volumes.",
+			    name);
+}
+
+struct lease_reply {
+	const char *name;
+	struct rf_ctl_lease *lease;
+	bool is_found;
+	unsigned areas;
+	struct rf_ctl_member area[RF_AREAS_MAX];
 };
 
-static void on_volume_row(void *arg, const union rf_ctl_packet *row)
+static void on_lease_row(void *arg, const union rf_ctl_packet *p)
 {
-	struct volume_reply *reply = arg;
+	struct lease_reply *reply = arg;
 
-	if (row->h.kind != RF_CTL_ROW_VOLUME)
-		return;
-	*reply->to = row->volume;
-	reply->rows++;
+	if (p->h.kind == RF_CTL_ROW_AREA && reply->areas < RF_AREAS_MAX)
+		reply->area[reply->areas++] = p->area;
+	if (p->h.kind == RF_CTL_ROW_VOLUME && !strcmp(p->volume.name, reply->name)) {
+		*reply->lease = p->volume;
+		reply->is_found = true;
+	}
+}
+
+int control_get_lease(const char *name, struct rf_ctl_lease *lease, bool quiet)
+{
+	struct lease_reply reply = {.name = name, .lease = lease};
+	int rc = query_rows(RF_CTL_VOLUME, name, on_lease_row, &reply, quiet);
+
+	return rc || reply.is_found ? rc : fail_unknown_volume(name, quiet);
+}
+
+int control_get_membership(const char *name, struct rf_ctl_lease *lease,
+			   struct rf_ctl_member *member)
+{
+	struct lease_reply reply = {.name = name, .lease = lease};
+	int rc = query_rows(RF_CTL_CLUSTER, "", on_lease_row, &reply, false);
+
+	if (rc)
+		return rc;
+	if (!reply.is_found || lease->area >= reply.areas)
+		return fail_unknown_volume(name, false);
+	*member = reply.area[lease->area];
+	return 0;
+}
+
+static void on_status_row(void *status, const union rf_ctl_packet *p)
+{
+	if (p->h.kind == RF_CTL_ROW_VALUES)
+		status_add_values(status, &p->values);
+}
+
+/* Gets the status of the volume `name`, or the complete status if that is NULL. */
+static int query_status(const char *name, struct control_status *s, bool quiet)
+{
+	int rc;
+
+	memset(s, 0, sizeof(*s));
+	if (name && !*name)
+		return fail_unknown_volume(name, quiet);
+	rc = query_rows(RF_CTL_STATUS, name ?: "", on_status_row, s, quiet);
+	if (!rc && (!status_decode(s) || (name && s->volumes != 1)))
+		rc = quiet ? RF_EXIT_UNREACHABLE : control_fail_unreachable(-EPROTO);
+	if (rc)
+		control_status_free(s);
+	return rc;
+}
+
+int control_get_status(struct control_status *s)
+{
+	return query_status(NULL, s, false);
+}
+
+int control_get_status_quiet(struct control_status *s)
+{
+	return query_status(NULL, s, true);
+}
+
+int control_volume_status(const char *name, struct control_status *s)
+{
+	return query_status(name, s, false);
+}
+
+static int query_volume(const char *name, struct rf_ctl_volume *row, bool quiet)
+{
+	struct control_status s;
+	int rc = query_status(name, &s, quiet);
+
+	if (rc)
+		return rc;
+	*row = s.volume[0];
+	row->object = NULL;
+	control_status_free(&s);
+	return 0;
 }
 
 int control_get_volume(const char *name, struct rf_ctl_volume *row)
 {
-	struct volume_reply reply = {.to = row};
-	struct rf_ctl_request request;
-	int rc = control_init_request(&request, RF_CTL_VOLUME, name);
-
-	request.node = RF_CTL_WHOLE_ROWS;
-	if (!rc)
-		rc = control_query(&request, on_volume_row, &reply);
-	if (!rc && !reply.rows)
-		return fail(RF_EXIT_NO_SUCH, "Volume '%s' is not configured on this host.",
-			    name);
-	return rc;
+	return query_volume(name, row, false);
 }
 
 int control_get_volume_quiet(const char *name, struct rf_ctl_volume *row)
 {
-	struct volume_reply reply = {.to = row};
-	struct rf_ctl_request request;
-	int rc = control_init_request(&request, RF_CTL_VOLUME, name);
-
-	request.node = RF_CTL_WHOLE_ROWS;
-	if (!rc)
-		rc = control_query_quiet(&request, on_volume_row, &reply);
-	return rc || reply.rows ? rc : RF_EXIT_NO_SUCH;
+	return query_volume(name, row, true);
 }
 
 void control_note_waiting(const char *name)
@@ -216,127 +326,16 @@ void control_note_waiting(const char *name)
 		     name, v.waiting[0] ? ": " : ".", v.waiting);
 }
 
-/*
- * Appends a copy of `item` to an array and returns the reallocated array. Exits the program if
- * the allocation fails.
- */
-static void *append_array_item(void *array, unsigned *count, size_t bytes, const void *item)
-{
-	char *grown = check_alloc(reallocarray(array, *count + 1u, bytes));
-
-	memcpy(grown + *count * bytes, item, bytes);
-	++*count;
-	return grown;
-}
-
-static void on_status_row(void *arg, const union rf_ctl_packet *row)
-{
-	struct control_status *s = arg;
-
-	switch (row->h.kind) {
-	case RF_CTL_ROW_DAEMON:
-		s->daemon = row->daemon;
-		break;
-	case RF_CTL_ROW_AREA:
-		s->area = append_array_item(s->area, &s->areas, sizeof(*s->area), &row->area);
-		break;
-	case RF_CTL_ROW_VOLUME:
-		s->volume = append_array_item(s->volume, &s->volumes, sizeof(*s->volume),
-					      &row->volume);
-		break;
-	case RF_CTL_ROW_NODE:
-		s->node = append_array_item(s->node, &s->nodes, sizeof(*s->node), &row->node);
-		break;
-	case RF_CTL_ROW_DAMAGE:
-		s->damage = append_array_item(s->damage, &s->damages, sizeof(*s->damage),
-					      &row->damage);
-		break;
-	case RF_CTL_ROW_KEY:
-		s->key = append_array_item(s->key, &s->keys, sizeof(*s->key), &row->key);
-		break;
-	case RF_CTL_ROW_VALUE:
-		s->value =
-			append_array_item(s->value, &s->values, sizeof(*s->value), &row->value);
-		break;
-	case RF_CTL_ROW_FENCE:
-		s->fence =
-			append_array_item(s->fence, &s->fences, sizeof(*s->fence), &row->fence);
-		break;
-	}
-}
-
-int control_get_status(struct control_status *s)
-{
-	struct rf_ctl_request request;
-	int rc;
-
-	memset(s, 0, sizeof(*s));
-	control_init_request(&request, RF_CTL_STATUS, "");
-	request.node = RF_CTL_WHOLE_ROWS;
-	request.epoch = RF_CTL_WITH_VALUES;
-	rc = control_query(&request, on_status_row, s);
-	if (rc)
-		return rc;
-	control_init_request(&request, RF_CTL_DAMAGE, "");
-	control_query_quiet(&request, on_status_row, s);
-	control_init_request(&request, RF_CTL_KEYS, "");
-	control_query_quiet(&request, on_status_row, s);
-	return 0;
-}
-
-int control_volume_status(const char *name, struct control_status *s)
-{
-	struct rf_ctl_request request;
-	int rc = control_init_request(&request, RF_CTL_VOLUME, name);
-
-	memset(s, 0, sizeof(*s));
-	request.node = RF_CTL_WHOLE_ROWS;
-	request.epoch = RF_CTL_WITH_VALUES;
-	if (!rc)
-		rc = control_query(&request, on_status_row, s);
-	if (!rc && !s->volumes)
-		return fail(RF_EXIT_NO_SUCH, "Volume '%s' is not configured on this host.",
-			    name);
-	return rc;
-}
-
 bool control_is_pool(const struct control_status *s, const struct rf_ctl_volume *v)
 {
-	for (unsigned i = 0; i < s->values; i++)
-		if (s->value[i].area == v->area && !strcmp(s->value[i].key, "pool"))
-			return s->value[i].number;
-	return false;
+	(void)s;
+	return v->is_pool;
 }
 
-/*
- * Returns true if the daemon reports a fault for the volume, other than that the volume has no
- * leader. The daemon describes the fault in v->trouble. In all versions, that text starts with
- * the same fixed words if the volume has no leader.
- */
 bool control_volume_has_fault(const struct rf_ctl_volume *v)
 {
-	return v->trouble[0] && strncmp(v->trouble, "nobody leads", 12) != 0;
-}
-
-void control_get_fences(struct control_status *s)
-{
-	struct rf_ctl_request request;
-
-	control_init_request(&request, RF_CTL_FENCES, "");
-	control_query_quiet(&request, on_status_row, s);
-}
-
-void control_status_free(struct control_status *s)
-{
-	free(s->area);
-	free(s->volume);
-	free(s->node);
-	free(s->damage);
-	free(s->key);
-	free(s->fence);
-	free(s->value);
-	free(s->standby);
-	memset(s, 0, sizeof(*s));
+	return v->trouble[0] &&
+	       strncmp(v->trouble, RF_LEADERLESS_PREFIX, strlen(RF_LEADERLESS_PREFIX)) != 0;
 }
 
 const struct rf_ctl_volume *control_find_volume(const struct control_status *s,

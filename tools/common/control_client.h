@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "status.h"
 #include "tools/libringfence/client.h"
 
 /*
@@ -31,7 +32,8 @@ int control_fail_unreachable(int error);
 int control_open(unsigned verb, const char *volume);
 /*
  * Sends a request and passes each reply row to `row`. Waits at most request->timeout_ms +
- * RF_CTL_REPLY_TIMEOUT_MS for the final DONE packet. Returns the daemon's exit code. On
+ * RF_CTL_REPLY_TIMEOUT_MS for the final DONE packet, or without a timeout_ms, for each further
+ * row. Returns the daemon's exit code. On
  * failure, control_query() prints the daemon's text to stderr and control_query_quiet() prints
  * nothing.
  */
@@ -55,10 +57,22 @@ int control_query_data(struct rf_ctl_request *request, const void *data, size_t 
  * RF_EXIT_BAD_VALUE if the volume name is too long.
  */
 int control_init_request(struct rf_ctl_request *request, unsigned verb, const char *volume);
-/* Gets the status row of one volume from the daemon. Returns an exit code. */
+/* Gets the status of one volume, without its `object`. Returns an exit code. */
 int control_get_volume(const char *name, struct rf_ctl_volume *row);
 /* Does the same, but prints no message if the query fails. */
 int control_get_volume_quiet(const char *name, struct rf_ctl_volume *row);
+/*
+ * The next two functions use the same requests as libringfence, which a daemon of the previous
+ * release answers too. Commands on which running services depend use them instead of the
+ * status.
+ *
+ * Gets the leadership of a volume. Returns an exit code, and prints an error unless `quiet` is
+ * set.
+ */
+int control_get_lease(const char *name, struct rf_ctl_lease *lease, bool quiet);
+/* Also gets this node's identity in the volume's area. Returns an exit code. */
+int control_get_membership(const char *name, struct rf_ctl_lease *lease,
+			   struct rf_ctl_member *member);
 
 /*
  * Prints why this host is not yet the leader of a volume. Prints nothing if this host is the
@@ -66,51 +80,11 @@ int control_get_volume_quiet(const char *name, struct rf_ctl_volume *row);
  */
 void control_note_waiting(const char *name);
 
-/* Holds the complete status of the daemon. Free it with control_status_free(). */
-struct control_status {
-	struct rf_ctl_daemon daemon;
-	unsigned areas, volumes, nodes, damages, fences, keys, values;
-	struct rf_ctl_area *area;
-	struct rf_ctl_volume *volume;
-	struct rf_ctl_node *node;
-	/*
-	 * Lists the corrupt records on the quorum disks. The list is empty if the daemon is too
-	 * old to report them.
-	 */
-	struct rf_ctl_damage *damage;
-	/*
-	 * Lists the daemon's information about cluster keys. The list is empty if the daemon is
-	 * too old to report it.
-	 */
-	struct rf_ctl_key *key;
-	/*
-	 * Lists which type of fence each node uses for each volume. The list is filled by
-	 * control_get_fences(), and stays empty if the daemon is too old to report fences.
-	 */
-	struct rf_ctl_fence *fence;
-	/*
-	 * Lists additional status values as pairs of name and value. The list is empty if the
-	 * daemon is too old to report them.
-	 */
-	struct rf_ctl_value *value;
-	/*
-	 * Lists the state of the systemd services on this host. The daemon does not report
-	 * them, so the caller gets the list from service_collect_reports().
-	 */
-	unsigned services;
-	struct service_report *service;
-	/* `ringfence status` adds one element for each standby of each service. */
-	unsigned standbys;
-	struct standby_report {
-		const char *service, *host;
-		int64_t last_run_ms; /* A Unix time; 0 = this host has seen no run. */
-	} * standby;
-};
+/* Gets the complete status. Returns an exit code. After a failure, the status is empty. */
 int control_get_status(struct control_status *s);
-/*
- * Gets the status of a single volume from the daemon. Only s->volume[0] and that volume's
- * entries in s->value are filled. Returns an exit code.
- */
+/* Works like control_get_status(), but prints no message. */
+int control_get_status_quiet(struct control_status *s);
+/* Gets the status of one volume, which fills only s->volume[0]. Returns an exit code. */
 int control_volume_status(const char *name, struct control_status *s);
 /*
  * Returns true if the volume has a fault. A missing leader does not count as a fault here,
@@ -119,12 +93,6 @@ int control_volume_status(const char *name, struct control_status *s);
 bool control_volume_has_fault(const struct rf_ctl_volume *v);
 /* Returns true if a volume row of the status describes a pool. */
 bool control_is_pool(const struct control_status *s, const struct rf_ctl_volume *v);
-/*
- * Asks the daemon which type of fence each node uses for each volume, and stores the answer in
- * s->fence. Does nothing if the daemon is too old for this query.
- */
-void control_get_fences(struct control_status *s);
-void control_status_free(struct control_status *s);
 /* Returns the row of a volume, or NULL. */
 const struct rf_ctl_volume *control_find_volume(const struct control_status *s,
 						const char *name);

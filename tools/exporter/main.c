@@ -78,50 +78,28 @@ static void handle_metrics_request(struct http_response *a)
 	prometheus_free(&p);
 }
 
-struct volume_lookup {
-	struct rf_ctl_volume row;
-	bool found;
-};
-
-static void on_volume_lookup_row(void *arg, const union rf_ctl_packet *packet)
-{
-	struct volume_lookup *lookup = arg;
-
-	if (packet->h.kind != RF_CTL_ROW_VOLUME)
-		return;
-	lookup->row = packet->volume;
-	lookup->found = true;
-}
-
-static int query_volume(const char *name, struct volume_lookup *lookup)
-{
-	struct rf_ctl_request request = {.verb = RF_CTL_VOLUME};
-
-	memcpy(request.volume, name, strlen(name) + 1);
-	return control_query_quiet(&request, on_volume_lookup_row, lookup);
-}
-
 /*
  * Respond with status 200 only if the daemon reports that this node leads the volume and has a
  * valid lease.
  */
 static void handle_leader_request(struct http_response *a, const char *name)
 {
-	struct volume_lookup lookup = {.found = false};
-	int rc = strlen(name) < RF_NAME_BYTES ? query_volume(name, &lookup) : RF_EXIT_NO_SUCH;
+	struct rf_ctl_lease lease;
+	int rc = strlen(name) < RF_NAME_BYTES ? control_get_lease(name, &lease, true)
+					      : RF_EXIT_NO_SUCH;
 
-	if (rc == RF_EXIT_NO_SUCH || (!rc && !lookup.found))
+	if (rc == RF_EXIT_NO_SUCH)
 		set_response(a, MHD_HTTP_NOT_FOUND,
 			     "The volume is not configured on this host.\n");
 	else if (rc)
 		set_unreachable_response(a, rc);
-	else if (lookup.row.role == RF_ROLE_ACTIVE && lookup.row.lease_left_ms > 0)
+	else if (lease.role == RF_ROLE_ACTIVE && lease.lease_left_ms > 0)
 		set_response(a, MHD_HTTP_OK, "leader epoch=%llu\n",
-			     (unsigned long long)lookup.row.epoch);
+			     (unsigned long long)lease.epoch);
 	else
 		set_response(a, MHD_HTTP_SERVICE_UNAVAILABLE,
-			     "not leader: node=%u epoch=%llu\n", lookup.row.owner,
-			     (unsigned long long)lookup.row.epoch);
+			     "not leader: node=%u epoch=%llu\n", lease.owner,
+			     (unsigned long long)lease.epoch);
 }
 
 static void route_http_request(struct http_response *a, const char *method, const char *url)

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -91,7 +92,7 @@ int rf_ctl_send(int fd, struct rf_ctl_request *q, const void *data, size_t bytes
 	return n < 0 ? -errno : 0; /* A SOCK_SEQPACKET socket never sends a partial packet. */
 }
 
-#define STRING_FIELDS_MAX 9
+#define STRING_FIELDS_MAX 3
 #define STRING_FIELD(type, member)                                                \
 	{                                                                         \
 		offsetof(struct type, member), sizeof(((struct type *)0)->member) \
@@ -105,22 +106,13 @@ static const struct {
 	} text[STRING_FIELDS_MAX];
 } packet_layouts[] = {
 	[RF_CTL_DONE] = {sizeof(struct rf_ctl_done), {STRING_FIELD(rf_ctl_done, text)}},
-	[RF_CTL_ROW_DAEMON] = {sizeof(struct rf_ctl_daemon),
-			       {STRING_FIELD(rf_ctl_daemon, release),
-				STRING_FIELD(rf_ctl_daemon, watchdog_text),
-				STRING_FIELD(rf_ctl_daemon, watchdog_last)}},
-	[RF_CTL_ROW_AREA] = {sizeof(struct rf_ctl_area),
-			     {STRING_FIELD(rf_ctl_area, cluster),
-			      STRING_FIELD(rf_ctl_area, waiting)}},
-	[RF_CTL_ROW_VOLUME] =
-		{sizeof(struct rf_ctl_volume),
-		 {STRING_FIELD(rf_ctl_volume, name), STRING_FIELD(rf_ctl_volume, owner_host),
-		  STRING_FIELD(rf_ctl_volume, driver), STRING_FIELD(rf_ctl_volume, weakest),
-		  STRING_FIELD(rf_ctl_volume, waiting), STRING_FIELD(rf_ctl_volume, group),
-		  STRING_FIELD(rf_ctl_volume, trouble_cause),
-		  STRING_FIELD(rf_ctl_volume, trouble_device),
-		  STRING_FIELD(rf_ctl_volume, trouble)}},
-	[RF_CTL_ROW_NODE] = {sizeof(struct rf_ctl_node), {STRING_FIELD(rf_ctl_node, host)}},
+	[RF_CTL_ROW_AREA] = {sizeof(struct rf_ctl_member),
+			     {STRING_FIELD(rf_ctl_member, cluster)}},
+	[RF_CTL_ROW_VOLUME] = {sizeof(struct rf_ctl_lease),
+			       {STRING_FIELD(rf_ctl_lease, name),
+				STRING_FIELD(rf_ctl_lease, owner_host),
+				STRING_FIELD(rf_ctl_lease, driver)}},
+	[RF_CTL_ROW_NODE] = {sizeof(struct rf_ctl_peer), {{0}}},
 	[RF_CTL_EVENT] = {sizeof(struct rf_ctl_event),
 			  {STRING_FIELD(rf_ctl_event, volume),
 			   STRING_FIELD(rf_ctl_event, text)}},
@@ -135,16 +127,8 @@ static const struct {
 			       {STRING_FIELD(rf_ctl_change, key),
 				STRING_FIELD(rf_ctl_change, from),
 				STRING_FIELD(rf_ctl_change, to)}},
-	[RF_CTL_ROW_DAMAGE] = {sizeof(struct rf_ctl_damage),
-			       {STRING_FIELD(rf_ctl_damage, device),
-				STRING_FIELD(rf_ctl_damage, record),
-				STRING_FIELD(rf_ctl_damage, text)}},
-	[RF_CTL_ROW_FENCE] = {sizeof(struct rf_ctl_fence), {{0}}},
 	[RF_CTL_ROW_DEVICE] = {sizeof(struct rf_ctl_device),
 			       {STRING_FIELD(rf_ctl_device, path)}},
-	[RF_CTL_ROW_VALUE] = {sizeof(struct rf_ctl_value),
-			      {STRING_FIELD(rf_ctl_value, key),
-			       STRING_FIELD(rf_ctl_value, text)}},
 	[RF_CTL_ROW_POOL] = {sizeof(struct rf_ctl_pool),
 			     {STRING_FIELD(rf_ctl_pool, name),
 			      STRING_FIELD(rf_ctl_pool, fence)}},
@@ -153,10 +137,19 @@ static const struct {
 			       {STRING_FIELD(rf_ctl_holder, name),
 				STRING_FIELD(rf_ctl_holder, host)}},
 	[RF_CTL_ROW_RESULT] = {sizeof(struct rf_ctl_result), {{0}}},
-	[RF_CTL_ROW_KEY] = {sizeof(struct rf_ctl_key),
-			    {STRING_FIELD(rf_ctl_key, print), STRING_FIELD(rf_ctl_key, from),
-			     STRING_FIELD(rf_ctl_key, text)}},
+	[RF_CTL_ROW_VALUES] = {offsetof(struct rf_ctl_values, entries), {{0}}},
+	[RF_CTL_ROW_OBSTACLES] = {sizeof(struct rf_ctl_obstacles), {{0}}},
 };
+
+static bool has_valid_size(const union rf_ctl_packet *p, size_t bytes)
+{
+	const size_t fixed = packet_layouts[p->h.kind].bytes;
+
+	if (p->h.kind != RF_CTL_ROW_VALUES)
+		return bytes == fixed;
+	return bytes >= fixed && p->values.length == bytes - fixed &&
+	       p->values.length <= RF_CTL_VALUES_BYTES;
+}
 
 static int read_control_packet(int fd, union rf_ctl_packet *p)
 {
@@ -175,10 +168,8 @@ static int read_control_packet(int fd, union rf_ctl_packet *p)
 	if ((size_t)n < sizeof(p->h) || p->h.magic != RF_CTL_MAGIC ||
 	    p->h.version != RF_CTL_VERSION ||
 	    p->h.kind >= sizeof(packet_layouts) / sizeof(packet_layouts[0]) ||
-	    ((size_t)n != packet_layouts[p->h.kind].bytes &&
-	     (p->h.kind != RF_CTL_ROW_VOLUME || n != RF_CTL_VOLUME_FIRST_BYTES)))
+	    !has_valid_size(p, (size_t)n))
 		return -EPROTO;
-	memset((char *)p + n, 0, packet_layouts[p->h.kind].bytes - (size_t)n);
 	for (int i = 0; i < STRING_FIELDS_MAX && packet_layouts[p->h.kind].text[i].bytes; i++)
 		((char *)p)[packet_layouts[p->h.kind].text[i].at +
 			    packet_layouts[p->h.kind].text[i].bytes - 1] = 0;

@@ -20,20 +20,17 @@
 union rf_ctl_packet {
 	struct rf_ctl_head h;
 	struct rf_ctl_done done;
-	struct rf_ctl_daemon daemon;
-	struct rf_ctl_area area;
-	struct rf_ctl_volume volume;
-	struct rf_ctl_node node;
+	struct rf_ctl_member area;
+	struct rf_ctl_lease volume;
+	struct rf_ctl_peer node;
 	struct rf_ctl_event event;
 	struct rf_ctl_data data;
 	struct rf_ctl_work work;
 	struct rf_ctl_metric metric;
 	struct rf_ctl_change change;
-	struct rf_ctl_damage damage;
-	struct rf_ctl_fence fence;
-	struct rf_ctl_key key;
 	struct rf_ctl_device device;
-	struct rf_ctl_value value;
+	struct rf_ctl_values values;
+	struct rf_ctl_obstacles obstacles;
 	struct rf_ctl_pool pool;
 	struct rf_ctl_host host;
 	struct rf_ctl_holder holder;

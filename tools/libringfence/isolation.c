@@ -19,7 +19,7 @@
 #define ASSUMED_LEASE_NS (10000 * MS_NS)
 #define QUERIES_PER_TIMEOUT 4
 
-/* Collects the rows of the replies to VOLUME and STATUS that concern the session's pool. */
+/* Collects the rows of the replies to VOLUME and CLUSTER that concern the session's pool. */
 struct contact_report {
 	struct ringfence *lease;
 	uint32_t area;      /* Holds the index of the pool's area; UINT32_MAX = unknown. */
@@ -76,8 +76,8 @@ static uint64_t get_isolation_timeout_ns(const struct ringfence *r)
 }
 
 /*
- * Updates the time of the last contact and schedules the next query. The complete status is
- * expensive, so it is requested only at first, while renewals are overdue, and when the lease
+ * Updates the time of the last contact and schedules the next query. The reply to CLUSTER is
+ * long, so it is requested only at first, while renewals are overdue, and when the lease
  * time has changed. Returns 0, or -errno if the daemon has not answered.
  */
 static int update_contact(struct ringfence *r, bool is_first)
@@ -88,7 +88,7 @@ static int update_contact(struct ringfence *r, bool is_first)
 
 	if (!rc && (is_first || c.deadline_ns > c.now_ns + r->longest_lease_ns ||
 		    c.deadline_ns + interval_ns < c.now_ns + r->longest_lease_ns))
-		rc = query_contact(&c, RF_CTL_STATUS);
+		rc = query_contact(&c, RF_CTL_CLUSTER);
 	if (!rc && c.has_peer)
 		note_contact(r, c.now_ns, c.silence_ms * MS_NS);
 	note_contact(r, MIN(c.deadline_ns, c.now_ns + r->longest_lease_ns),

@@ -169,7 +169,7 @@ int rfl_mark_lease_lost(struct ringfence *r, const char *why)
 static void copy_volume_row(void *row, const union rf_ctl_packet *p)
 {
 	if (p->h.kind == RF_CTL_ROW_VOLUME)
-		*(struct rf_ctl_volume *)row = p->volume;
+		*(struct rf_ctl_lease *)row = p->volume;
 }
 
 /*
@@ -198,7 +198,7 @@ static uint64_t get_reply_deadline_ns(const struct ringfence *r, uint64_t now)
  * with it.
  */
 static void update_deadline(struct ringfence *r, uint64_t asked_ns,
-			    const struct rf_ctl_volume *v)
+			    const struct rf_ctl_lease *v)
 {
 	const uint64_t left_ns = (uint64_t)(v->lease_left_ms * MS_NS);
 	/* The daemon rounds down to milliseconds. */
@@ -217,7 +217,7 @@ static int refresh_lease(struct ringfence *r)
 {
 	uint64_t now = rf_ctl_now_ns();
 	struct rf_ctl_request q = {.verb = RF_CTL_VOLUME};
-	struct rf_ctl_volume v = {.role = RF_ROLE_FOLLOWER};
+	struct rf_ctl_lease v = {.role = RF_ROLE_FOLLOWER};
 	struct rfl_query query = {
 		.row = copy_volume_row, .arg = &v, .until_ns = get_reply_deadline_ns(r, now)};
 	int rc = rfl_query_daemon(r, &q, &query);
@@ -293,12 +293,9 @@ static int read_lease_events(struct ringfence *r, int timeout_ms)
 		if (p.h.kind == RF_CTL_EVENT && p.event.event == RF_CTL_EV_END &&
 		    p.event.role == RF_ROLE_ACTIVE)
 			r->stop_ns = p.event.deadline_ns;
-		/* A daemon of an earlier release would begin a new session, which has no locks.
-		 */
 		if (p.h.kind == RF_CTL_DONE
 			    ? p.done.code != RF_EXIT_YES
-			    : p.h.kind == RF_CTL_EVENT && (p.event.event == RF_CTL_EV_END ||
-							   p.event.event == RF_CTL_EV_BEGIN))
+			    : p.h.kind == RF_CTL_EVENT && p.event.event == RF_CTL_EV_END)
 			return rfl_mark_lease_lost(r, r->session ? HOST_LEASE_ENDED
 								 : "The leadership has ended");
 	}

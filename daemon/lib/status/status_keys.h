@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Types for the columns of status_keys.def, shared by the core, the daemon and the tool. */
+/* Types for the columns of status_keys.def, shared by the daemon and the tool. */
 #ifndef RF_DAEMON_LIB_STATUS_STATUS_KEYS_H
 #define RF_DAEMON_LIB_STATUS_STATUS_KEYS_H
 
@@ -45,6 +45,16 @@ enum rf_status_type {
 	RF_STATUS_TYPE_BOOL,
 	RF_STATUS_TYPE_TEXT,
 	RF_STATUS_TYPE_UUID,
+	/* The next types travel as numbers of the control protocol, and are printed as words.
+	 */
+	RF_STATUS_TYPE_ROLE,     /* enum rf_role */
+	RF_STATUS_TYPE_CAUSE,    /* RF_CAUSE_* */
+	RF_STATUS_TYPE_METHODS,  /* RF_WAY_* bits */
+	RF_STATUS_TYPE_HEALTH,   /* RF_HEALTH_* and RF_CTL_HEALTH_* bits */
+	RF_STATUS_TYPE_SLOT,     /* RF_SLOT_*; 0 = never read, 1 = unreadable */
+	RF_STATUS_TYPE_WATCHDOG, /* RF_CTL_WATCHDOG_* */
+	RF_STATUS_TYPE_QUORUM,   /* RF_QUORUM_* */
+	RF_STATUS_TYPE_FENCE,    /* RF_FENCED_* */
 	/*
 	 * The status field is a nested JSON object. In status_keys.def, the column `value`
 	 * holds the object's type (enum rf_status_object).
@@ -58,13 +68,26 @@ enum rf_status_type {
 	RF_STATUS_TYPE_SCHEMA, /* The schema version, which out_doc() adds to every document. */
 };
 
-/*
- * Return true if a status value of this type fits in struct rf_ctl_value, the key-value packet
- * that the daemon sends over the control socket.
- */
-static inline bool rf_status_type_is_sendable(enum rf_status_type type)
+/* Returns the name of a kind of object, which is also its path in the JSON. */
+static inline const char *rf_status_object_name(enum rf_status_object object)
 {
-	return type <= RF_STATUS_TYPE_TEXT;
+	static const char *const names[RF_STATUS_OBJECT_COUNT] = {
+		[RF_STATUS_ROOT] = "",
+		[RF_STATUS_DAEMON] = "daemon",
+		[RF_STATUS_REJECTED] = "daemon.rejected_by_reason",
+		[RF_STATUS_AREAS] = "areas",
+		[RF_STATUS_VOLUMES] = "volumes",
+		[RF_STATUS_FENCES] = "volumes.fences",
+		[RF_STATUS_NODES] = "nodes",
+		[RF_STATUS_DAMAGE] = "damage",
+		[RF_STATUS_KEYS] = "keys",
+		[RF_STATUS_REFUSED] = "refused",
+		[RF_STATUS_SERVICES] = "services",
+		[RF_STATUS_STANDBYS] = "standbys",
+		[RF_STATUS_EVENT] = "event",
+	};
+
+	return names[object];
 }
 
 /*
@@ -90,22 +113,17 @@ struct rf_status_value {
 #define RF_STATUS_MEMBER_BOOL number
 #define RF_STATUS_MEMBER_TEXT text
 #define RF_STATUS_MEMBER_UUID uuid
+#define RF_STATUS_MEMBER_ROLE number
+#define RF_STATUS_MEMBER_CAUSE number
+#define RF_STATUS_MEMBER_METHODS number
+#define RF_STATUS_MEMBER_HEALTH number
+#define RF_STATUS_MEMBER_SLOT number
+#define RF_STATUS_MEMBER_WATCHDOG number
+#define RF_STATUS_MEMBER_QUORUM number
+#define RF_STATUS_MEMBER_FENCE number
 #define RF_STATUS_MEMBER_OBJECT number
 #define RF_STATUS_MEMBER_LIST number
 #define RF_STATUS_MEMBER_SCHEMA number
-
-/*
- * Convert a kind of JSON object (area, volume or node) into the matching row type of the
- * control protocol. Return 0 for other objects, for which the daemon sends no key-value
- * packets.
- */
-static inline uint32_t rf_status_row_kind(enum rf_status_object object)
-{
-	return object == RF_STATUS_AREAS     ? RF_CTL_ROW_AREA
-	       : object == RF_STATUS_VOLUMES ? RF_CTL_ROW_VOLUME
-	       : object == RF_STATUS_NODES   ? RF_CTL_ROW_NODE
-					     : 0;
-}
 
 /* Return true if a node in this role holds a lease, so that its lease values are meaningful. */
 static inline bool rf_status_has_lease(enum rf_role role)

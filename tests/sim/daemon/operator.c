@@ -9,13 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/status/entries.h"
 #include "daemon_sim.h"
 
 /* The warning about short timings clears after a minute without a slow disk. */
 #define SETTLE_NS (70 * SECOND_NS)
 /* No request starts this close to the next fault, which could interrupt it. */
 #define LEAVE_NS (15 * SECOND_NS)
-#define STATUS_ROWS (2u + test_env->super.volumes + test_env->super.id.nodes)
+#define STATUS_OBJECTS (1u + test_env->super.volumes + test_env->super.id.nodes)
 
 static struct {
 	uint64_t minute;
@@ -45,55 +46,93 @@ static void expect_success(struct client *c, uint32_t code, const char *text)
 	expect_reply(c, code == RF_EXIT_YES, "code %u: %s", code, text);
 }
 
-static void area_row(struct client *c, const struct rf_ctl_area *r)
+/* Returns the number of a key of the object whose values start at `at`, or `absent`. */
+static int64_t find_number(const struct rf_ctl_values *r, size_t at, const char *key,
+			   int64_t absent)
 {
-	expect_reply(c, r->joined, "it has not joined");
-	expect_reply(c, r->disks_good == r->disks, "%u of %u quorum disks are good",
-		     r->disks_good, r->disks);
-	/* The slow-disk flag can remain set after the disk has recovered. */
-	expect_reply(c, !(r->health & ~RF_HEALTH_SLOW_DISK), "its health is %x", r->health);
+	struct rf_status_value v;
+
+	while (rf_status_read_entry(r->entries, r->length, &at, &v) == RF_ENTRY_VALUE)
+		if (!strcmp(v.key, key))
+			return (int64_t)v.number;
+	return absent;
 }
 
-static void volume_row(struct client *c, const struct rf_ctl_volume *r)
-{
-	const struct host *leader = host_leader(test_env, r->volume);
+#define NUMBER(key) find_number(r, at, key, 0)
 
-	expect_reply(c, r->has_leader && leader && r->owner == leader->id,
-		     "it names another leader");
-	expect_reply(c, (r->role == RF_ROLE_ACTIVE) == (leader == c->machine->host),
+static void check_area(struct client *c, const struct rf_ctl_values *r, size_t at)
+{
+	expect_reply(c, NUMBER("joined"), "it has not joined");
+	expect_reply(c, NUMBER("disks_good") == NUMBER("disks"),
+		     "%u of %u quorum disks are good", (unsigned)NUMBER("disks_good"),
+		     (unsigned)NUMBER("disks"));
+	/* The slow-disk flag can remain set after the disk has recovered. */
+	expect_reply(c, !(NUMBER("health") & ~RF_HEALTH_SLOW_DISK), "its health is %x",
+		     (unsigned)NUMBER("health"));
+}
+
+static void check_volume(struct client *c, const struct rf_ctl_values *r, size_t at)
+{
+	const struct host *leader = host_leader(test_env, (uint32_t)NUMBER("index"));
+	const bool is_active = NUMBER("role") == RF_ROLE_ACTIVE;
+
+	expect_reply(c, leader && NUMBER("leader") == leader->id, "it names another leader");
+	expect_reply(c, is_active == (leader == c->machine->host),
 		     "it leads, and says no; or does not, and says yes");
-	expect_reply(c, r->role != RF_ROLE_ACTIVE || r->lease_left_ms > 0, "its lease is over");
-	expect_reply(c, !r->unreadable && !r->suspected,
+	expect_reply(c, !is_active || NUMBER("lease_left_ms") > 0, "its lease is over");
+	expect_reply(c, !NUMBER("unreadable") && !NUMBER("suspected"),
 		     "it cannot read, or suspects somebody");
 }
 
-static void node_row(struct client *c, const struct rf_ctl_node *r)
+static void check_node(struct client *c, const struct rf_ctl_values *r, size_t at)
 {
 	const int64_t most = test_env->super.timing.suspect_ms;
 
-	expect_reply(c, r->state == RF_SLOT_JOINED, "a node has not joined");
+	expect_reply(c, NUMBER("state") == RF_SLOT_JOINED, "a node has not joined");
 	expect_reply(c,
-		     r->node == c->machine->host->id ||
-			     (r->net_age_ms >= 0 && r->net_age_ms < most),
+		     NUMBER("node") == c->machine->host->id ||
+			     find_number(r, at, "net_age_ms", most) < most,
 		     "it does not hear a node");
-	expect_reply(c, r->disk_age_ms < most, "it does not see a node beat");
+	expect_reply(c, NUMBER("disk_age_ms") < most, "it does not see a node beat");
 }
 
+/* Holds for each machine the number of areas, volumes and nodes in its current status reply. */
+static uint32_t status_objects[MACHINES];
+
+/* In a cluster of this size, each step of the reply fits into one packet. */
 static void status_row(struct client *c, const struct rf_ctl_head *h, size_t bytes)
 {
+	const struct rf_ctl_values *r = (const void *)h;
+	uint32_t *objects = &status_objects[c->machine - machines];
+	struct rf_status_value entry;
+	enum rf_entry_kind kind;
+	size_t at = 0;
+
 	(void)bytes;
-	if (h->kind == RF_CTL_ROW_AREA)
-		area_row(c, (const void *)h);
-	else if (h->kind == RF_CTL_ROW_VOLUME)
-		volume_row(c, (const void *)h);
-	else if (h->kind == RF_CTL_ROW_NODE)
-		node_row(c, (const void *)h);
+	if (c->rows == 1)
+		*objects = 0;
+	while ((kind = rf_status_read_entry(r->entries, r->length, &at, &entry)) >=
+	       RF_ENTRY_OBJECT) {
+		if (kind != RF_ENTRY_OBJECT)
+			continue;
+		if (!strcmp(entry.key, "areas"))
+			check_area(c, r, at);
+		else if (!strcmp(entry.key, "volumes"))
+			check_volume(c, r, at);
+		else if (!strcmp(entry.key, "nodes"))
+			check_node(c, r, at);
+		else
+			continue;
+		++*objects;
+	}
+	expect_reply(c, kind == RF_ENTRY_END, "a row is malformed");
 }
 
 static void status_done(struct client *c, uint32_t code, const char *text)
 {
 	expect_success(c, code, text);
-	expect_reply(c, c->rows == STATUS_ROWS, "rows are missing");
+	expect_reply(c, status_objects[c->machine - machines] == STATUS_OBJECTS,
+		     "objects are missing");
 }
 
 /* Checks that a metric is known and has not overflowed to a negative value. */

@@ -118,9 +118,7 @@ static int run_handover(int argc, char **argv)
 	(void)argc;
 	if (rc)
 		return rc;
-	/*
-	 * The request itself reports a refusal. An earlier daemon does not support the check.
-	 */
+	/* The request itself reports a refusal. */
 	rc = handover_await_check(argv[0], &check);
 	if (!rc && check.obstacles)
 		note("Warning: The volume goes to %s.", check.text);

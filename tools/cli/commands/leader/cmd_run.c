@@ -103,22 +103,16 @@ static int await_leadership(struct run_context *r)
 
 static int query_area_identity(struct run_context *r)
 {
-	struct control_status s;
-	unsigned i;
-	int rc = control_get_status(&s);
+	struct rf_ctl_lease lease;
+	struct rf_ctl_member member;
+	int rc = control_get_membership(r->volume, &lease, &member);
 
-	for (i = 0; i < s.volumes && !rc; i++) {
-		const struct rf_ctl_area *a;
-
-		if (strcmp(s.volume[i].name, r->volume) || s.volume[i].area >= s.areas)
-			continue;
-		a = &s.area[s.volume[i].area];
-		memcpy(r->cluster, a->cluster, sizeof(r->cluster));
-		r->node = a->node;
-		r->cause = s.volume[i].cause;
-	}
-	control_status_free(&s);
-	return rc;
+	if (rc)
+		return rc;
+	memcpy(r->cluster, member.cluster, sizeof(r->cluster));
+	r->node = member.node;
+	r->cause = lease.cause;
+	return 0;
 }
 
 static void set_command_environment(const struct run_context *r)

@@ -63,22 +63,11 @@ static int load_signing_keys(struct rf_keys *keys)
 	return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err);
 }
 
-static const struct rf_ctl_volume *find_status_volume(const struct control_status *s,
-						      const char *name)
-{
-	unsigned i;
-
-	for (i = 0; i < s->volumes; i++)
-		if (!strcmp(s->volume[i].name, name) && s->volume[i].area < s->areas)
-			return &s->volume[i];
-	return NULL;
-}
-
 /*
  * Selects the epoch for the NBD export name and returns an exit code. The export types "quorum"
  * and "stat" may use epoch 0, because they cannot write volume data.
  */
-static int select_connection_epoch(const struct rf_ctl_volume *v, const struct rf_ctl_area *a,
+static int select_connection_epoch(const struct rf_ctl_lease *v, const struct rf_ctl_member *a,
 				   struct rf_conn *conn)
 {
 	bool is_owner = v->owner == conn->node && v->owner_incarnation == conn->incarnation;
@@ -96,18 +85,9 @@ static int select_connection_epoch(const struct rf_ctl_volume *v, const struct r
 		    v->name, conn->node, a->cluster, (unsigned long long)v->epoch, v->owner);
 }
 
-static int build_connection_id(const struct control_status *s, const char *name,
+static int build_connection_id(const struct rf_ctl_lease *v, const struct rf_ctl_member *a,
 			       struct rf_conn *conn)
 {
-	const struct rf_ctl_volume *v = find_status_volume(s, name);
-	const struct rf_ctl_area *a;
-
-	if (!v)
-		return fail(RF_EXIT_NO_SUCH,
-			    "Volume '%s' is not configured on this host. Run `ringfence "
-			    "status` to list the volumes.",
-			    name);
-	a = &s->area[v->area];
 	memcpy(conn->area, a->area_uuid, sizeof(conn->area));
 	conn->volume = v->volume;
 	conn->node = export_options.node_given ? export_options.node : a->node;
@@ -128,21 +108,18 @@ static void on_device_fence_row(void *at, const union rf_ctl_packet *p)
 
 /*
  * Checks that the NBD server is the configured fence of the volume, and returns an exit code.
- * With any other fence, writes through the NBD server would bypass that fence. There are two
- * exceptions:
- * - The check is skipped if the daemon is too old to report the fence.
- * - `fence = expiry` causes only a warning, because that setting blocks no writes anyway and
- *   earlier versions allowed it.
+ * With any other fence, writes through the NBD server would bypass that fence. `fence = expiry`
+ * causes only a warning, because that setting blocks no writes anyway.
  */
 static int check_target_fence(const char *volume)
 {
 	struct rf_ctl_request request;
 	uint32_t at = 0;
+	int rc = control_init_request(&request, RF_CTL_DEVICES, volume);
 
-	if (control_init_request(&request, RF_CTL_DEVICES, volume) ||
-	    control_query_quiet(&request, on_device_fence_row, &at) ||
-	    rf_fencer_has(at, RF_CAP_USES_SERVER))
-		return 0;
+	rc = rc ?: control_query(&request, on_device_fence_row, &at);
+	if (rc || rf_fencer_has(at, RF_CAP_USES_SERVER))
+		return rc;
 	if (!at) {
 		note("%s: With fence = expiry, a new leader does not wait for the previous "
 		     "leader's writes on the NBD server, so stale writes may reach the device "
@@ -178,7 +155,8 @@ int export_sign(const struct rf_conn *conn, char name[RF_CONN_NAME_BYTES])
 
 int export_find(const char *volume, struct rf_conn *conn, char name[RF_CONN_NAME_BYTES])
 {
-	struct control_status s;
+	struct rf_ctl_lease lease;
+	struct rf_ctl_member member;
 	struct rf_keys keys;
 	int rc;
 
@@ -189,14 +167,13 @@ int export_find(const char *volume, struct rf_conn *conn, char name[RF_CONN_NAME
 	rc = load_signing_keys(&keys);
 	if (rc)
 		return rc;
-	rc = control_get_status(&s);
+	rc = control_get_membership(volume, &lease, &member);
 	if (!rc && conn->kind == RF_CONN_DATA && !export_options.epoch_given)
 		rc = check_target_fence(volume);
 	if (!rc)
-		rc = build_connection_id(&s, volume, conn);
+		rc = build_connection_id(&lease, &member, conn);
 	if (!rc)
 		sign_name(conn, &keys, name);
-	control_status_free(&s);
 	explicit_bzero(&keys, sizeof(keys));
 	return rc;
 }

@@ -70,24 +70,34 @@ static int run_leader(int argc, char **argv)
  * Return true if this node is the active leader and its lease is valid. The role alone is not
  * sufficient, because the gate closes at the lease deadline before the daemon changes the role.
  */
-static bool is_leading(const struct rf_ctl_volume *v)
+static bool is_leading(uint32_t role, int64_t lease_left_ms)
 {
-	return v->role == RF_ROLE_ACTIVE && v->lease_left_ms > 0;
+	return role == RF_ROLE_ACTIVE && lease_left_ms > 0;
+}
+
+static int print_leadership_json(const char *volume)
+{
+	struct control_status s;
+	int rc = control_volume_status(volume, &s);
+
+	if (rc)
+		return rc;
+	print_volume_json(&s);
+	rc = is_leading(s.volume->role, s.volume->lease_left_ms) ? RF_EXIT_YES : RF_EXIT_NO;
+	control_status_free(&s);
+	return rc;
 }
 
 static int run_is_leader(int argc, char **argv)
 {
-	struct control_status s;
-	int rc = control_volume_status(argv[0], &s);
+	struct rf_ctl_lease lease;
+	int rc;
 
 	(void)argc;
-	if (!rc) {
-		if (tool.json)
-			print_volume_json(&s);
-		rc = is_leading(s.volume) ? RF_EXIT_YES : RF_EXIT_NO;
-	}
-	control_status_free(&s);
-	return rc;
+	if (tool.json)
+		return print_leadership_json(argv[0]);
+	rc = control_get_lease(argv[0], &lease, false);
+	return rc ?: is_leading(lease.role, lease.lease_left_ms) ? RF_EXIT_YES : RF_EXIT_NO;
 }
 
 const struct command_handler cmd_leader = {.run = run_leader};

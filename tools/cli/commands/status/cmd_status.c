@@ -151,26 +151,6 @@ static void print_paused_note(const struct rf_ctl_daemon *d)
 }
 
 /*
- * Prints the protection that the fence of a volume gives. The daemon's text contains labels
- * that are released JSON values, so this function rewords the unclear labels for the user.
- */
-static void print_fence_protection(const struct rf_ctl_volume *v)
-{
-	static const char *const omitted[] = {"stock ",
-					      "the fencer has not said what it can do: "};
-	const char *text = v->weakest, *colon = strchr(text, ':');
-
-	if (colon && !strcmp(colon, ": no answer")) {
-		printf("%s: %.*s: not responding\n", v->name, (int)(colon - text), text);
-		return;
-	}
-	for (size_t i = 0; i < sizeof(omitted) / sizeof(*omitted); i++)
-		if (!strncmp(text, omitted[i], strlen(omitted[i])))
-			text += strlen(omitted[i]);
-	printf("%s: %s\n", v->name, text);
-}
-
-/*
  * Print a volume's most serious fault and the limitations of its fence. The fault "no leader"
  * is omitted because it is printed on a separate line. The limitations are omitted if the fence
  * itself has failed.
@@ -182,7 +162,7 @@ static void print_fence_notes(const struct rf_ctl_volume *v)
 	if (control_volume_has_fault(v))
 		printf("%s: %s: %s\n", v->name, v->trouble_cause, v->trouble);
 	if (v->weakest[0] && !fails)
-		print_fence_protection(v);
+		printf("%s: %s\n", v->name, v->weakest);
 }
 
 static void print_service_note(const struct service_report *r)
@@ -223,7 +203,7 @@ static void print_status_notes(const struct control_status *s)
 			       "quorum disks for %" PRId64
 			       " ms. Check the disks and the log.\n",
 			       s->area[i].node, s->area[i].cluster,
-			       own_heartbeat_age_ms(s, &s->area[i]));
+			       s->area[i].heartbeat_age_ms);
 	}
 	for (i = 0; i < s->volumes; i++)
 		if (s->volume[i].waiting[0])
@@ -286,7 +266,7 @@ static void add_standby_reports(struct control_status *s, const struct service_r
 
 	for (const struct rf_ctl_node *n = s->node; v && n < s->node + s->nodes; n++) {
 		if (n->area != v->area || n->node == v->owner || n->state != RF_SLOT_JOINED ||
-		    is_node_silent(s, n))
+		    n->is_silent)
 			continue;
 		snprintf(path, sizeof(path), RF_LAST_RUN_PATH, v->name,
 			 rf_last_run_id(s->area[v->area].cluster_uuid, n->host));
@@ -302,8 +282,6 @@ static int collect_status(struct control_status *s)
 {
 	int rc = control_get_status(s);
 
-	if (!rc && tool.json)
-		control_get_fences(s);
 	if (!rc)
 		s->service = service_collect_reports(&s->services);
 	for (unsigned i = 0; !rc && i < s->services; i++)

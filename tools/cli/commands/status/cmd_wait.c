@@ -28,7 +28,7 @@ static const struct opt opts[] = {
 	{0},
 };
 
-static bool is_condition_met(const struct rf_ctl_volume *v)
+static bool is_condition_met(const struct rf_ctl_lease *v)
 {
 	bool leads = v->role == RF_ROLE_ACTIVE && v->lease_left_ms > 0;
 
@@ -70,24 +70,15 @@ static int report_closed_connection(long long until)
  * connection `fd` shows whether the daemon hangs or has closed its socket.
  */
 static int query_watched_volume(int fd, const char *volume, long long until,
-				struct rf_ctl_volume *v)
+				struct rf_ctl_lease *v)
 {
-	int rc = control_get_volume_quiet(volume, v);
+	int rc = control_get_lease(volume, v, true);
 
 	if (rc != RF_EXIT_UNREACHABLE)
-		return rc ? control_get_volume(volume, v) : 0;
+		return rc ? control_get_lease(volume, v, false) : 0;
 	if (poll(&(struct pollfd){.fd = fd}, 1, CONNECT_MS) > 0)
 		return report_closed_connection(until);
 	return control_fail_unreachable(0);
-}
-
-static bool is_pool_name(const char *name)
-{
-	struct control_status s;
-	bool is_pool = !control_volume_status(name, &s) && control_is_pool(&s, s.volume);
-
-	control_status_free(&s);
-	return is_pool;
 }
 
 static const char *describe_awaited_state(bool is_pool)
@@ -106,9 +97,10 @@ static const char *describe_awaited_state(bool is_pool)
  */
 static int poll_until_condition(int fd, const char *volume, long long until)
 {
-	struct rf_ctl_volume v;
+	struct rf_ctl_lease v;
 	union rf_ctl_packet p;
-	bool reported = false, is_pool = false;
+	struct rf_ctl_volume status = {0}; /* Only the messages depend on it. */
+	bool reported = false;
 	int rc;
 
 	for (;; reported = true) {
@@ -116,16 +108,16 @@ static int poll_until_condition(int fd, const char *volume, long long until)
 		if (rc || is_condition_met(&v))
 			return rc;
 		if (!reported)
-			is_pool = is_pool_name(volume);
-		if (want_leader && !reported && is_pool)
+			control_get_volume_quiet(volume, &status);
+		if (want_leader && !reported && status.is_pool)
 			note("%s: Waiting for %s. %s", volume, describe_awaited_state(true),
-			     v.waiting);
+			     status.waiting);
 		else if (want_leader && !reported)
 			control_note_waiting(volume);
 		if (has_timeout && rf_boot_ms() >= until)
 			return note_result(RF_EXIT_TIMED_OUT,
 					   "%s: Timed out after %u ms waiting for %s.", volume,
-					   timeout_ms, describe_awaited_state(is_pool));
+					   timeout_ms, describe_awaited_state(status.is_pool));
 		rc = rf_ctl_receive(fd, &p, next_poll_timeout_ms(until));
 		while (rc > 0)
 			rc = rf_ctl_receive(fd, &p, 0);

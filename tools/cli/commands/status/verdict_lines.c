@@ -14,24 +14,18 @@ static bool has_protection_level(struct json_object *volume, enum rf_protection 
 
 static enum plugin_state get_volume_state(struct json_object *volume)
 {
-	if (!*json_row_text(volume, "protection"))
-		return PLUGIN_UNKNOWN;
 	if (has_protection_level(volume, RF_PROTECTION_FULL))
 		return PLUGIN_OK;
 	return has_protection_level(volume, RF_PROTECTION_DEGRADED) ? PLUGIN_WARNING
 								    : PLUGIN_CRITICAL;
 }
 
-/*
- * Prints whether the service is up, moving or down. An earlier daemon reports only its level.
- */
+/* Prints whether the service is up, moving or down. */
 static void print_service_state(const char *name, struct json_object *volume)
 {
 	const char *state = json_row_text(volume, "service_state"),
 		   *host = json_row_text(volume, "leader_host");
 
-	if (!*state)
-		state = has_protection_level(volume, RF_PROTECTION_DOWN) ? "unknown" : "up";
 	if (json_row_flag(volume, "pool"))
 		printf("Pool %s is %s on this host.", name,
 		       has_protection_level(volume, RF_PROTECTION_DOWN) ? "DOWN" : "active");
@@ -52,12 +46,6 @@ static void print_verdict_line(const char *prefix, const char *name, struct json
 	enum plugin_state state = get_volume_state(volume);
 
 	fputs(prefix, stdout);
-	if (state == PLUGIN_UNKNOWN) {
-		printf("The protection of %s is unknown, because the running daemon is an "
-		       "earlier version. Restart ringfenced.\n",
-		       name);
-		return;
-	}
 	print_service_state(name, volume);
 	printf(" %s: %s", state == PLUGIN_OK ? "Protected" : "NOT protected",
 	       json_row_text(volume, "protection_text"));
@@ -97,10 +85,10 @@ void print_verdict_lines(struct json_object *status)
 
 void print_plugin_lines(struct json_object *status)
 {
-	static const char *const prefixes[] = {"OK: ", "WARNING: ", "CRITICAL: ", "UNKNOWN: "};
+	static const char *const prefixes[] = {"OK: ", "WARNING: ", "CRITICAL: "};
 	struct json_object *volume;
 
-	for (int state = PLUGIN_UNKNOWN; state >= PLUGIN_OK; state--)
+	for (int state = PLUGIN_CRITICAL; state >= PLUGIN_OK; state--)
 		for (size_t i = 0; (volume = json_row_item(status, "volumes", i)); i++)
 			if ((int)get_volume_state(volume) == state)
 				print_volume_verdict(prefixes[state], status, volume);

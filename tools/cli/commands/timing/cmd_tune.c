@@ -48,13 +48,8 @@ struct tuning {
 	struct derived_timing derived;
 };
 
-static void on_current_timing_row(void *arg, const union rf_ctl_packet *row)
+static void take_area_timing(struct tuning *p, const struct rf_ctl_area *a)
 {
-	struct tuning *p = arg;
-	const struct rf_ctl_area *a = &row->area;
-
-	if (row->h.kind != RF_CTL_ROW_AREA || p->current_source[0])
-		return;
 	p->current = timing_from_area_row(a);
 	p->is_san = site_inspect_area(&p->site, a->cluster, 0);
 	snprintf(p->current_source, sizeof(p->current_source),
@@ -63,10 +58,19 @@ static void on_current_timing_row(void *arg, const union rf_ctl_packet *row)
 		 a->cluster);
 }
 
+static int query_current_timing(struct tuning *p)
+{
+	struct control_status s;
+	int rc = control_get_status(&s);
+
+	if (s.areas)
+		take_area_timing(p, &s.area[0]);
+	control_status_free(&s);
+	return rc;
+}
+
 static int read_current_timing(struct tuning *p, const struct disk *disk, unsigned disks)
 {
-	struct rf_ctl_request request = {.verb = RF_CTL_STATUS};
-
 	for (unsigned i = 0; i < disks && !p->current_source[0]; i++) {
 		if (disk[i].found != FOUND_GOOD && disk[i].found != FOUND_COPY)
 			continue;
@@ -76,7 +80,7 @@ static int read_current_timing(struct tuning *p, const struct disk *disk, unsign
 			 disk[i].path);
 	}
 	if (!disks)
-		return control_query(&request, on_current_timing_row, p);
+		return query_current_timing(p);
 	p->is_san = site_inspect_disks(&p->site, disk, disks);
 	if (!p->current_source[0]) {
 		p->is_unformatted = true;

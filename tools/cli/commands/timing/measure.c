@@ -57,26 +57,23 @@ static int sample_disk_read(struct measurement *m, const struct disk *d)
 	return 0;
 }
 
-static void on_latency_row(void *arg, const union rf_ctl_packet *row)
-{
-	struct measurement *m = arg;
-
-	if (row->h.kind == RF_CTL_ROW_AREA && row->area.joined) {
-		if (row->area.write_us)
-			add_latency_sample(&m->disk, row->area.write_us);
-		if (row->area.read_us)
-			add_latency_sample(&m->disk, row->area.read_us);
-	}
-	if (row->h.kind == RF_CTL_ROW_NODE && row->node.rtt_us && row->node.net_age_ms >= 0 &&
-	    row->node.net_age_ms < 2 * STATUS_INTERVAL_MS)
-		add_latency_sample(&m->rtt, row->node.rtt_us);
-}
-
 static int sample_daemon_status(struct measurement *m)
 {
-	struct rf_ctl_request request = {.verb = RF_CTL_STATUS};
+	struct control_status s;
+	int rc = control_get_status_quiet(&s);
 
-	return control_query_quiet(&request, on_latency_row, m);
+	for (unsigned i = 0; i < s.areas; i++) {
+		if (s.area[i].joined && s.area[i].write_us)
+			add_latency_sample(&m->disk, s.area[i].write_us);
+		if (s.area[i].joined && s.area[i].read_us)
+			add_latency_sample(&m->disk, s.area[i].read_us);
+	}
+	for (unsigned i = 0; i < s.nodes; i++)
+		if (s.node[i].rtt_us && s.node[i].net_age_ms >= 0 &&
+		    s.node[i].net_age_ms < 2 * STATUS_INTERVAL_MS)
+			add_latency_sample(&m->rtt, s.node[i].rtt_us);
+	control_status_free(&s);
+	return rc;
 }
 
 static void merge_histogram(struct rf_histogram *to, const struct rf_histogram *h, bool largest)

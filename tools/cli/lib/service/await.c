@@ -110,15 +110,11 @@ int service_await_volume(const char *volume, uint32_t timeout_ms)
 /* Returns true if the volume is unprotected for a cause that a setup or a move has removed. */
 static bool is_verdict_outdated(const struct control_status *s)
 {
-	for (unsigned i = 0; i < s->values; i++) {
-		const char *cause = s->value[i].text;
+	const char *cause = status_find_value(s->volume->object, "protection_cause")->text;
 
-		if (!strcmp(s->value[i].key, "protection_cause"))
-			return !strcmp(cause, "service-down") || !strcmp(cause, "no-service") ||
-			       !strcmp(cause, "other-service") ||
-			       !strcmp(cause, "leader-change") || !strcmp(cause, "no-leader");
-	}
-	return false;
+	return !strcmp(cause, "service-down") || !strcmp(cause, "no-service") ||
+	       !strcmp(cause, "other-service") || !strcmp(cause, "leader-change") ||
+	       !strcmp(cause, "no-leader");
 }
 
 void service_await_verdict(const char *volume)

@@ -4,7 +4,7 @@
 #define RF_TOOLS_CLI_LIB_SERVICE_AWAIT_H
 
 #include "files.h"
-#include "ringfence/control.h"
+#include "tools/common/status.h"
 
 /* The default time for a service to start, which includes its crash recovery. */
 #define SERVICE_START_MS 300000u

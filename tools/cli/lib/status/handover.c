@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Checks a handover before it begins. See handover.h. */
-#include <stdio.h>
-#include <string.h>
-
 #include "daemon/lib/format/obstacle.h"
 #include "daemon/lib/sys/clock.h"
 #include "handover.h"
@@ -14,16 +11,15 @@
 #define POLL_MS 100
 #define DEFAULT_WAIT_MS 10000
 #define STOP_WAIT_MS (24 * 3600 * 1000)
-#define NO_ROW UINT64_MAX
 
 static void on_obstacles_row(void *ctx, const union rf_ctl_packet *p)
 {
 	struct handover_check *check = ctx;
 
-	if (p->h.kind != RF_CTL_ROW_VALUE || strcmp(p->value.key, "obstacles"))
+	if (p->h.kind != RF_CTL_ROW_OBSTACLES)
 		return;
-	check->node = p->value.index;
-	check->obstacles = p->value.number;
+	check->node = p->obstacles.node;
+	check->obstacles = p->obstacles.obstacles;
 }
 
 int handover_check(const char *volume, struct handover_check *check)
@@ -31,17 +27,9 @@ int handover_check(const char *volume, struct handover_check *check)
 	struct rf_ctl_request request;
 	int rc = control_init_request(&request, RF_CTL_CHECK_HANDOVER, volume);
 
-	*check = (struct handover_check){.node = check->node, .obstacles = NO_ROW};
+	*check = (struct handover_check){.node = check->node};
 	request.node = check->node;
-	request.epoch = RF_CTL_WITH_VALUES;
-	rc = rc ?: control_query_text(&request, on_obstacles_row, check, check->text);
-	if (check->obstacles != NO_ROW)
-		return rc;
-	/* A daemon of release 0.3.0 states its choice and a warning only in the text. */
-	check->obstacles = !rc && strchr(check->text, ',');
-	if (!rc)
-		sscanf(check->text, "node %u", &check->node);
-	return rc;
+	return rc ?: control_query_text(&request, on_obstacles_row, check, check->text);
 }
 
 int handover_await_check(const char *volume, struct handover_check *check)

@@ -8,15 +8,9 @@
 
 struct json_object;
 
-/* Return a named value of a volume. If the daemon has sent none, all members are 0. */
-const struct rf_ctl_value *status_get_value(const struct control_status *s,
-					    const struct rf_ctl_volume *v, const char *key);
-/*
- * Return true if a joined node has sent no network or disk heartbeat for the suspect timeout.
- * The state of its slot on the quorum disk does not show this, because a killed node remains
- * "joined" there.
- */
-bool is_node_silent(const struct control_status *s, const struct rf_ctl_node *n);
+/* Return a named value of a volume, as status_find_value() does. */
+const struct rf_status_value *status_get_value(const struct control_status *s,
+					       const struct rf_ctl_volume *v, const char *key);
 /* Return the timings of an area's status row as a struct rf_timing. */
 struct rf_timing timing_from_area_row(const struct rf_ctl_area *a);
 /*
@@ -41,11 +35,6 @@ void format_key_sender(char text[KEY_SENDER_BYTES], const struct control_status 
 		       const struct rf_ctl_key *k);
 /* Return the JSON document of `ringfence status`. out_print() frees it. */
 struct json_object *json_status(const struct control_status *s);
-/*
- * Return the milliseconds since this node last wrote its slot in an area, or -1 if that is
- * unknown.
- */
-int64_t own_heartbeat_age_ms(const struct control_status *s, const struct rf_ctl_area *a);
 void json_event(struct json_object *o, const struct rf_ctl_event *e);
 
 #endif
