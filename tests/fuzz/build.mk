@@ -17,7 +17,7 @@ FUZZ_LIB_fuzz_config := -linih
 FUZZ_SRC_fuzz_control := daemon/control/server.c daemon/control/state_requests.c \
 	daemon/control/replies.c daemon/control/client.c daemon/control/commands.c \
 	daemon/control/listen.c daemon/control/saved_clients.c daemon/control/client_limit.c \
-	daemon/control/pool_requests.c $(FUZZ_CODEC)
+	daemon/control/pool_requests.c daemon/control/stream.c $(FUZZ_CODEC)
 FUZZ_LIB_fuzz_control := -DRF_CONTROL_CLIENTS_MAX=32u -DRF_CONTROL_SUBSCRIBERS_MAX=32u
 FUZZ_SRC_fuzz_core := $(wildcard daemon/core/*.c) $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_datagram := daemon/net/aead.c daemon/lib/sys/secret.c
