@@ -25,7 +25,7 @@ FUZZ_LIB_fuzz_datagram := -lsodium
 FUZZ_SRC_fuzz_lock_record := $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_lvm := $(addprefix tools/lvm/,devices.c pv_check.c record.c) daemon/lib/format/crc32c.c \
 	$(addprefix daemon/lib/,area/blockdev.c area/multipath.c sys/block.c sys/block_dm.c sys/sysfs.c)
-FUZZ_LIB_fuzz_lvm := -Wl,--wrap=lvm_read_direct,--wrap=syslog
+FUZZ_LIB_fuzz_lvm := -ldevmapper -Wl,--wrap=lvm_read_direct,--wrap=syslog
 FUZZ_SRC_fuzz_message := $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_name := daemon/lib/cluster_key.c daemon/lib/sys/secret.c
 FUZZ_LIB_fuzz_name := -lsodium
