@@ -241,6 +241,8 @@ static void send_query(struct machine *m, uint32_t verb,
 	c->a = verb == RF_CTL_STATE_GET ? request_state.committed : 0;
 	c->row = row;
 	c->done = done;
+	if (verb == RF_CTL_STATUS)
+		*c->q.volume = 0; /* A name would select one volume. */
 	client_send(c, NULL, 0);
 }
 
