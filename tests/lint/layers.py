@@ -24,7 +24,7 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/lib/area", "config"),
 
     # The services of this host, which the daemon and the command both inspect and stop
-    ("daemon/service", "lib/sys"),
+    ("daemon/service", "lib/sys lib/format"),
     ("daemon/service/stop", "daemon/service daemon/lib/cache"),
 
     # The protocol, and the I/O that it needs
@@ -73,6 +73,7 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/cli/lib/disk", "tools/cli daemon/lib/area"),
     ("tools/cli/lib/run", "tools/common"),
     ("tools/cli/lib/history", "disk"),
+    ("tools/cli/lib/report", "history"),
     ("tools/cli/lib/fence", "disk"),
     ("tools/cli/lib/format", "disk daemon/lib/inflight"),
     ("tools/cli/lib/hosts", "fence"),

@@ -2,7 +2,7 @@
 /* Tests how a quorum area is opened from several disks, change records and paths. */
 #include "area_fixture.h"
 #include "daemon/lib/area/volume_table.h"
-#include "tools/cli/commands/repair/verify.h"
+#include "tools/cli/lib/report/verify.h"
 #include "tools/cli/lib/fence/mailbox.h"
 
 /* ---- several disks ---- */

@@ -3,200 +3,29 @@
  * Implements `ringfence history`, which reads from the quorum disks which nodes led each
  * volume, why the leader changed and how long each change took (tests/CASES, case 24).
  */
-#include <inttypes.h>
-#include <stdio.h>
-
-#include "daemon/lib/format/names.h"
-#include "tools/cli/output.h"
-#include "tools/cli/lib/history/history.h"
-#include "tools/common/tool.h"
 #include "tools/cli/lib/disk/default_disks.h"
-#include "tools/cli/names.h"
+#include "tools/cli/lib/report/report.h"
+#include "tools/common/tool.h"
 
-static const char *volume;
-static uint32_t last;
-static bool last_given;
-static bool phases;
+static struct history_options options;
+static bool has_last;
 
 static const struct opt opts[] = {
-	{"volume", "NAME", "Show only the volume with this name or number", OPT_TEXT, &volume,
-	 NULL},
-	{"last", "N", "Show only the last N leaders of each volume", OPT_U32, &last,
-	 &last_given},
+	{"volume", "NAME", "Show only the volume with this name or number", OPT_TEXT,
+	 &options.volume, NULL},
+	{"last", "N", "Show only the last N leaders of each volume", OPT_U32, &options.last,
+	 &has_last},
 	{"phases", NULL, "Show the duration of each phase of each leader change", OPT_FLAG,
-	 &phases, NULL},
+	 &options.show_phases, NULL},
 	{OPT_DISK_CONFIG},
 	{0},
 };
 
-static const struct out_col cols[] = {
-	{"EPOCH", "epoch", 0, true},
-	{"NODE", "owner", 0, true},
-	{"HOST", "host", 0, 0},
-	{"SINCE", "start_unix_ms", OUT_TIME, 0},
-	{"LED", "led_ms", OUT_MS, true},
-	{"CAUSE", "cause", 0, 0},
-	{"ENDED", "ended", 0, 0},
-	{"CHANGE", "change_us", OUT_US, true},
-	{"EXCLUDED-BY", "excluded_by", 0, 0},
-};
-
-static const struct out_col phase_cols[] = {{"EPOCH", "epoch", 0, true},
-					    {"NODE", "owner", 0, true},
-					    {"CAUSE", "cause", 0, 0},
-					    {"CHANGE", "change_us", OUT_US, true},
-					    HISTORY_PHASE_COLS};
-
-static void add_leadership_times(struct json_object *o, const struct history *p, unsigned n)
-{
-	const struct rf_history *h = &p->entry[n];
-	uint64_t start = history_valid_time_ns(h->start_unix_ns), end = history_end_ns(p, n);
-
-	out_unix_ms(o, "start_unix_ms", history_valid_time_ns(h->start_unix_ns));
-	out_unix_ms(o, "end_unix_ms", history_valid_time_ns(h->end_unix_ns));
-	out_text(o, "ended", history_end_reason(p, n));
-	out_int_if(o, "led_ms", start && end > start, (int64_t)((end - start) / 1000000));
-}
-
-static void add_leadership_row(struct json_object *a, const struct history *p, unsigned n)
-{
-	const struct rf_history *h = &p->entry[n];
-	struct json_object *o = out_row(a);
-
-	out_u64(o, "epoch", h->epoch);
-	out_int(o, "owner", h->owner);
-	out_text(o, "host", h->host[0] ? h->host : NULL);
-	out_u64(o, "incarnation", h->incarnation);
-	out_format(o, "incarnation_hex", "%016" PRIx64, h->incarnation);
-	out_text(o, "cause", rf_cause_name(h->cause));
-	add_leadership_times(o, p, n);
-	out_u64(o, "prev_epoch", h->prev_epoch);
-	out_int(o, "prev_owner", h->prev_owner);
-	history_add_change(o, h);
-}
-
-static void add_epoch_sector(struct json_object *o, const struct history *p)
-{
-	struct json_object *e = out_object(o, "epoch_sector");
-
-	out_text(e, "state",
-		 p->is_epoch_readable ? epoch_state_name(p->epoch.state) : "unreadable");
-	if (!p->is_epoch_readable) {
-		out_u64_null(e, "epoch");
-		out_null(e, "owner");
-		out_null(e, "written_unix_ms");
-		return;
-	}
-	out_u64(e, "epoch", p->epoch.epoch);
-	out_int(e, "owner", p->epoch.owner);
-	out_unix_ms(e, "written_unix_ms", history_valid_time_ns(p->epoch.unix_ns));
-}
-
-static struct json_object *add_volume_history(struct json_object *a, const struct history *p)
-{
-	struct json_object *o = out_row(a), *list;
-	unsigned n;
-
-	out_text(o, "volume", p->name);
-	out_int(o, "index", p->volume);
-	add_epoch_sector(o, p);
-	out_int(o, "unreadable", p->unreadable);
-	out_u64(o, "epochs_without_entry", p->missing_epochs);
-	list = out_array(o, "leaderships");
-	for (n = 0; n < p->count; n++)
-		add_leadership_row(list, p, n);
-	return list;
-}
-
-/* Prints the current epoch of a volume and its owner on one line. */
-static void print_current_epoch(const struct history *p)
-{
-	if (!p->is_epoch_readable)
-		printf("%s: The current leader is unknown, because the epoch record on the "
-		       "quorum disks is unreadable.\n",
-		       p->name);
-	else if (p->epoch.state == RF_EPOCH_NONE)
-		printf("%s: no node has ever been the leader\n", p->name);
-	else
-		printf("%s: epoch %" PRIu64 ", %s by node %u\n", p->name, p->epoch.epoch,
-		       epoch_state_name(p->epoch.state), p->epoch.owner);
-}
-
-static void print_clock_warning(const struct rf_history *h)
-{
-	uint64_t ns = h->start_unix_ns;
-	struct json_object *at;
-	char text[32];
-
-	if (!ns || history_valid_time_ns(ns))
-		return;
-	at = json_object_new_int64((int64_t)(ns / 1000000));
-	printf("epoch %" PRIu64
-	       ", node %u: The start time %s is invalid, because the node's clock was wrong.\n",
-	       h->epoch, h->owner, out_value(at, OUT_TIME, text, sizeof(text)));
-	json_object_put(at);
-}
-
-static void print_history_notes(const struct history *p, bool is_pool)
-{
-	for (unsigned n = 0; n < p->count; n++)
-		print_clock_warning(&p->entry[n]);
-	for (unsigned n = 0; n < p->count; n++)
-		if (p->entry[n].end_cause == RF_CAUSE_WATCHDOG)
-			printf("epoch %" PRIu64 ", node %u: The watchdog reset the host "
-			       "because the writes to %s did not drain (they "
-			       "had not completed before the timeout).\n",
-			       p->entry[n].epoch, p->entry[n].owner, p->name);
-	if (p->missing_epochs && is_pool)
-		printf("%" PRIu64
-		       " epochs in this range have no entry. In each of them, another host "
-		       "claimed the lease for an eviction, or this host failed to rejoin.\n",
-		       p->missing_epochs);
-	else if (p->missing_epochs)
-		printf("%" PRIu64 " epochs in this range have no entry. In each of them, a "
-		       "node won the election but never started to act as leader.\n",
-		       p->missing_epochs);
-	if (p->unreadable)
-		printf("%u history entries are corrupt or unreadable.\n", p->unreadable);
-}
-
-static int print_history(const struct disk_set *set, const struct history_set *all)
-{
-	struct json_object *doc = out_doc(), *a, *list;
-	unsigned i, bad = 0;
-
-	out_text(doc, "cluster", set->area.super.cluster_name);
-	out_uuid(doc, "area_uuid", rf_super_origin(&set->area.super));
-	a = out_array(doc, "volumes");
-	for (i = 0; i < all->count; i++) {
-		const struct history *p = &all->list[i];
-
-		list = add_volume_history(a, p);
-		bad += p->unreadable + !p->is_epoch_readable;
-		if (tool.json)
-			continue;
-		if (i)
-			putchar('\n');
-		print_current_epoch(p);
-		out_table(list, phases ? phase_cols : cols,
-			  phases ? OUT_COLUMN_COUNT(phase_cols) : OUT_COLUMN_COUNT(cols));
-		print_history_notes(p, rf_super_is_pool(&set->area.super));
-	}
-	out_end(doc);
-	return bad ? fail(RF_EXIT_BAD_DATA,
-			  "%u records are corrupt or unreadable. Run `ringfence verify` for "
-			  "repair instructions.",
-			  bad)
-		   : 0;
-}
-
 static int run_history(int argc, char **argv)
 {
-	int rc = disk_use_default(&argc, &argv);
-
-	if (!rc && last_given && !last)
+	if (has_last && !options.last)
 		return fail(RF_EXIT_BAD_VALUE, "--last 0: Invalid value. The minimum is 1.");
-	return rc ? rc : history_run(argc, argv, volume, last, print_history);
+	return disk_use_default(&argc, &argv) ?: report_history(&options, argc, argv);
 }
 
 const struct command_handler cmd_history = {.opts = opts, .run = run_history};

@@ -8,23 +8,20 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/utsname.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "tools/cli/commands.h"
 #include "daemon/lib/format/utf8.h"
-#include "daemon/lib/sys/process.h"
 #include "tools/cli/lib/disk/disk.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/disk/default_disks.h"
 #include "tools/cli/lib/disk/output_file.h"
+#include "tools/cli/lib/report/report.h"
 #include "tools/common/tool.h"
 
 #define HOLE_BYTES 4096u
@@ -203,24 +200,11 @@ static void print_image_summary(const struct disk_image *c)
 	puts(c->failed > FAILED_OFFSETS_MAX ? " ..." : "");
 }
 
-/* Runs `ringfence NAME DISK...` with the report as its output. */
-static void print_report_section(const char *name, unsigned count, char **disks)
+static void begin_report_section(const char *name)
 {
-	char *argv[RF_DISKS_MAX + 4] = {(char *)"ringfence", (char *)name, (char *)"--"};
-	pid_t pid;
-
-	memcpy(argv + 3, disks, count * sizeof(*disks));
 	printf("\n==== ringfence %s ====\n\n", name);
 	fflush(stdout);
-	pid = rf_fork(&(struct rf_child){.death_signal = SIGKILL});
-	if (!pid)
-		rf_exec("/proc/self/exe", argv);
-	if (pid <= 0)
-		note("Failed to run `ringfence %s`: %m", name);
-	if (!pid)
-		_exit(RF_CHILD_SETUP_FAILED);
-	while (pid > 0 && waitpid(pid, NULL, 0) < 0 && errno == EINTR)
-		continue;
+	tool.command = name;
 }
 
 /*
@@ -231,6 +215,8 @@ static void print_report_section(const char *name, unsigned count, char **disks)
  */
 static void print_report(const struct disk_set *set, struct disk_image *copies, char **devices)
 {
+	const char *command = tool.command;
+	const int count = (int)set->count;
 	char *images[RF_DISKS_MAX];
 	unsigned i;
 
@@ -239,10 +225,16 @@ static void print_report(const struct disk_set *set, struct disk_image *copies, 
 		print_image_summary(&copies[i]);
 		images[i] = copies[i].path;
 	}
-	print_report_section("verify", set->count, devices);
-	print_report_section("slots", set->count, images);
-	print_report_section("history", set->count, images);
-	print_report_section("dump", set->count, images);
+	begin_report_section("verify");
+	report_verify(NULL, count, devices);
+	begin_report_section("slots");
+	report_slots(&(struct slots_options){0}, count, images);
+	begin_report_section("history");
+	report_history(&(struct history_options){0}, count, images);
+	begin_report_section("dump");
+	report_dump(&(struct dump_options){.kinds = ~0u}, count, images);
+	fflush(stdout);
+	tool.command = command;
 }
 
 static int write_report_file(const char *path, const struct disk_set *set,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Declares the checks of `ringfence verify` and the list of findings that they produce. */
-#ifndef RF_TOOLS_CLI_COMMANDS_REPAIR_VERIFY_H
-#define RF_TOOLS_CLI_COMMANDS_REPAIR_VERIFY_H
+#ifndef RF_TOOLS_CLI_LIB_REPORT_VERIFY_H
+#define RF_TOOLS_CLI_LIB_REPORT_VERIFY_H
 
 #include "tools/cli/lib/disk/disk.h"
 
