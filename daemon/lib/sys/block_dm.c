@@ -38,7 +38,8 @@ static int acquire_library(void)
 		dm_log_with_errno_init(discard_log_message);
 	errno = 0;
 	if (!dm_driver_version(version, sizeof(version))) {
-		last_error = errno ?: last_error;
+		if (errno)
+			last_error = errno;
 		rc = -last_error;
 	}
 	pthread_mutex_unlock(&library_lock);
