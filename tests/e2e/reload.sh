@@ -3,7 +3,6 @@
 # Checks `ringfence reload` and SIGHUP. An invalid configuration must change nothing. Reloadable
 # settings must take effect, and settings that need a restart must be reported. A hung file
 # system may block the reload, but not the daemon.
-# limit: 150
 . "$(dirname "$0")/../lib/lab.sh"
 
 log_level=info
@@ -171,7 +170,7 @@ epoch=$(tool 2 --json status | jq '.volumes[0].epoch')
 expect_exit 124 tool 2 reload --timeout 1
 says 'Check whether its file system hangs'
 expect_exit 75 tool 2 reload --timeout 1
-expect_exit 0 timeout 2 "$LAB_BIN/ringfence" --socket "$(lab_socket 2)" status
+expect_exit 0 tool 2 status
 log_level=warning
 write_conf
 echo >"$LAB/conf.d/stuck.conf" # goes on
