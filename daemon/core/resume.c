@@ -73,8 +73,10 @@ void rf_resume_begin(struct rf_core *c)
 	rf_admin_restore_stop_seq(c, c->slot.record.order_seq);
 	r->slot_disks = checkpoint->slot_in_flight & ~RF_LOCK_WRITE_IN_FLIGHT;
 	r->other_disks = checkpoint->other_in_flight & ~RF_LOCK_WRITE_IN_FLIGHT;
-	if (checkpoint->other_in_flight & RF_LOCK_WRITE_IN_FLIGHT)
+	if (checkpoint->other_in_flight & RF_LOCK_WRITE_IN_FLIGHT) {
+		rf_assert(checkpoint->locks_in_flight);
 		r->lock_disks = checkpoint->locks_in_flight;
+	}
 	r->pending_until_ns =
 		RF_RULE(RESUME_OLD_IO, c->cfg.is_kept) ? UINT64_MAX : c->now + c->grace_ns;
 	if (r->slot_disks | r->other_disks)
