@@ -8,6 +8,7 @@
 
 #include "faults.h"
 #include "daemon/lib/format/fence_caps.h"
+#include "daemon/lib/status/findings.h"
 #include "daemon/lib/sys/text.h"
 #include "daemon/node/daemon.h"
 #include "daemon/lib/sys/clock.h"
@@ -18,13 +19,6 @@
 #include "takeover.h"
 
 #define REPORT_DELAY_MIN_MS 2000u
-#define LEADERLESS_PREFIX "no leader: "
-/*
- * Do not change this message prefix, because clients use it to recognize the fault "no leader"
- * in a status reply. The cause field is ambiguous, because a reason for a missing leader can
- * have the same name as a different fault.
- */
-#define LEADERLESS_ROW_PREFIX "nobody leads: "
 
 uint32_t rf_faults_report_delay_ms(const struct area_state *p)
 {
@@ -164,7 +158,7 @@ static void describe_leaderless(struct rf_fault_report *r, const struct volume_s
 	const struct daemon *d = m->area_state->daemon;
 	size_t n = (size_t)snprintf(r->text, sizeof(r->text),
 				    rf_is_pool(m->area_state) ? "not active in the pool: "
-							      : LEADERLESS_PREFIX);
+							      : RF_LEADERLESS_PREFIX);
 
 	r->cause = rf_leaderless_reason_name(m->leaderless_reason);
 	rf_faults_format_wait_reason(r->text + n, sizeof(r->text) - n, d,
@@ -647,17 +641,6 @@ void rf_faults_describe(struct rf_fault_report *r, const struct daemon *d, uint3
 		snprintf(r->text, sizeof(r->text), "%s", message);
 	if (detectors[fault].describe)
 		detectors[fault].describe(r, &d->volume_state[volume]);
-}
-
-void rf_faults_format_row_text(char text[RF_CTL_TROUBLE_BYTES], const struct rf_fault_report *r)
-{
-	size_t prefix = strlen(LEADERLESS_PREFIX);
-
-	if (strncmp(r->text, LEADERLESS_PREFIX, prefix) == 0)
-		snprintf(text, RF_CTL_TROUBLE_BYTES, LEADERLESS_ROW_PREFIX "%.*s",
-			 (int)RF_CTL_TEXT_BYTES, r->text + prefix);
-	else
-		memcpy(text, r->text, RF_CTL_TROUBLE_BYTES);
 }
 
 /*

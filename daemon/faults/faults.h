@@ -51,12 +51,6 @@ uint64_t rf_faults_detect_volume(const struct volume_state *volume, uint64_t are
 /* Describe a fault, which must be active on the volume. */
 void rf_faults_describe(struct rf_fault_report *report, const struct daemon *daemon,
 			uint32_t volume, enum rf_fault fault);
-/*
- * Copy the message of a fault into a status row, in the format that clients of earlier versions
- * can parse.
- */
-void rf_faults_format_row_text(char text[RF_CTL_TROUBLE_BYTES],
-			       const struct rf_fault_report *report);
 
 /* Get the reason why a volume has no leader. */
 void rf_faults_get_wait_reason(struct rf_core_wait *wait, const struct daemon *daemon,
