@@ -207,6 +207,10 @@ static void answer(int fd, enum daemon kind)
 		break;
 	case ENDLESS_ROW:
 		memset(&row, 'x', sizeof(row));
+		/* A daemon of release 0.4.0 sends this kind of row, which the client must skip.
+		 */
+		row.h = (struct rf_ctl_head){RF_CTL_MAGIC, RF_CTL_VERSION, 2};
+		assert_true(send(fd, &row, sizeof(row), MSG_NOSIGNAL) > 0);
 		row.h = (struct rf_ctl_head){RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_ROW_VOLUME};
 		strcpy(row.name, "vol0");
 		assert_true(send(fd, &row, sizeof(row), MSG_NOSIGNAL) > 0);

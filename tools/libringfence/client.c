@@ -166,9 +166,12 @@ static int read_control_packet(int fd, union rf_ctl_packet *p)
 	if (n <= 0)
 		return -EPIPE;
 	if ((size_t)n < sizeof(p->h) || p->h.magic != RF_CTL_MAGIC ||
-	    p->h.version != RF_CTL_VERSION ||
-	    p->h.kind >= sizeof(packet_layouts) / sizeof(packet_layouts[0]) ||
-	    !has_valid_size(p, (size_t)n))
+	    p->h.version != RF_CTL_VERSION || !p->h.kind)
+		return -EPROTO;
+	if (p->h.kind >= sizeof(packet_layouts) / sizeof(packet_layouts[0]) ||
+	    !packet_layouts[p->h.kind].bytes)
+		return 1;
+	if (!has_valid_size(p, (size_t)n))
 		return -EPROTO;
 	for (int i = 0; i < STRING_FIELDS_MAX && packet_layouts[p->h.kind].text[i].bytes; i++)
 		((char *)p)[packet_layouts[p->h.kind].text[i].at +

@@ -53,7 +53,8 @@ int rf_ctl_send(int fd, struct rf_ctl_request *q, const void *data, size_t bytes
 /*
  * Receives one packet. Returns 1 if `*p` holds a complete packet whose strings are terminated,
  * or 0 if `timeout_ms` has expired. A negative timeout means no limit. Returns -EPROTO for a
- * packet of another protocol version, and -EPIPE if the connection is closed.
+ * packet of another protocol version, and -EPIPE if the connection is closed. Of a packet of
+ * an unknown kind, only the head is valid, and the caller must ignore it.
  */
 int rf_ctl_receive(int fd, union rf_ctl_packet *p, long long timeout_ms);
 typedef void (*rf_ctl_row)(void *arg, const union rf_ctl_packet *row);
