@@ -19,7 +19,7 @@ expect_exit 0 "$LAB_BIN/ringfence" --json tune --for 1 "$LAB_AREA"
 [ "$(of '.fits and (.inequalities | all(.holds))')" = true ] || lab_fail "a proposal that does not fit"
 [ "$(of '.r_us == 2 * .reads.worst_us and .rtt_measured == false')" = true ] || lab_fail "counted with"
 [ "$(of '(.profiles | length == 4 and all(.network == null)) and .carried != "flash" and (.felt_by_daemon | not)')" = true ] || lab_fail "profiles: $(of .profiles)"
-[ "$(of '.now_source | startswith("the area on /")')" = true ] || lab_fail "now_source: $(of .now_source)"
+[ "$(of '.now_source == "disk"')" = true ] || lab_fail "now_source: $(of .now_source)"
 "$LAB_BIN/ringfence" --json timing --rtt 1ms "$LAB_AREA" >"$LAB/timing.json" || true
 json_true '.r_source == "test-reads" and .rtt_source == "option"' \
 	<"$LAB/timing.json" || lab_fail "sources: $(cat "$LAB/timing.json")"
@@ -48,7 +48,7 @@ must 8 "node 1 hears node 2" eval 'tool 1 --json nodes | json_true "any(.nodes[]
 expect_exit 0 tool 1 --json tune --for 2
 [ "$(of '.daemon_disk.count > 10 and .network.count > 0 and .rtt_measured and .felt_by_daemon and (.profiles | all(.network != null))')" = true ] ||
 	lab_fail "the daemon's: $(of .)"
-[ "$(of '.now_source | test("^the area of cluster .* [(]daemon[)]$")')" = true ] || lab_fail "now_source: $(of .now_source)"
+[ "$(of '.now_source == "daemon"')" = true ] || lab_fail "now_source: $(of .now_source)"
 expect_exit 0 tool 1 --json timing
 json_true '.source == "daemon" and
 	.r_source == "daemon-worst" and

@@ -41,11 +41,6 @@ void out_text(struct json_object *o, const char *key, const char *text)
 	free(copy);
 }
 
-const char *out_label(const char *released, const char *text)
-{
-	return tool.json ? released : text;
-}
-
 void out_format(struct json_object *o, const char *key, const char *fmt, ...)
 {
 	char text[VALUE_BYTES];

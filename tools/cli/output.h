@@ -106,12 +106,6 @@ const char *out_value(struct json_object *v, enum out_style style, char *buf, si
  */
 bool out_use_color(void);
 
-/*
- * Returns `released` with --json, and `text` otherwise. Scripts compare the labels in the JSON
- * output, so a released label must not change when the text for the user is reworded.
- */
-const char *out_label(const char *released, const char *text);
-
 #define OUT_COLUMN_COUNT(cols) (sizeof(cols) / sizeof((cols)[0]))
 
 #endif

@@ -40,7 +40,8 @@ struct tuning {
 	 * daemon, a quorum disk, or the built-in defaults.
 	 */
 	char current_source[PATH_MAX + 64];
-	bool is_unformatted; /* True if no measured device has a quorum area. */
+	const char *source_word; /* The same source as a stable word for JSON. */
+	bool is_unformatted;     /* True if no measured device has a quorum area. */
 	uint32_t r_us, rtt_us;
 	bool rtt_measured, fits, current_fits;
 	bool is_san; /* If this is false, `derived` is zero. */
@@ -53,9 +54,8 @@ static void take_area_timing(struct tuning *p, const struct rf_ctl_area *a)
 	p->current = timing_from_area_row(a);
 	p->is_san = site_inspect_area(&p->site, a->cluster, 0);
 	snprintf(p->current_source, sizeof(p->current_source),
-		 tool.json ? "the area of cluster '%s' (daemon)"
-			   : "The local daemon reported the timings of cluster '%s'.",
-		 a->cluster);
+		 "The local daemon reported the timings of cluster '%s'.", a->cluster);
+	p->source_word = "daemon";
 }
 
 static int query_current_timing(struct tuning *p)
@@ -76,8 +76,8 @@ static int read_current_timing(struct tuning *p, const struct disk *disk, unsign
 			continue;
 		p->current = disk[i].super.timing;
 		snprintf(p->current_source, sizeof(p->current_source),
-			 tool.json ? "the area on %s" : "The timings were read from %s.",
-			 disk[i].path);
+			 "The timings were read from %s.", disk[i].path);
+		p->source_word = "disk";
 	}
 	if (!disks)
 		return query_current_timing(p);
@@ -85,12 +85,10 @@ static int read_current_timing(struct tuning *p, const struct disk *disk, unsign
 	if (!p->current_source[0]) {
 		p->is_unformatted = true;
 		rf_timing_profile("san", &p->current);
-		snprintf(
-			p->current_source, sizeof(p->current_source), "%s",
-			out_label(
-				"profile san: no area there yet",
-				"These are the defaults of the timing profile san, because the "
-				"device has no quorum area."));
+		snprintf(p->current_source, sizeof(p->current_source),
+			 "These are the defaults of the timing profile san, because the device "
+			 "has no quorum area.");
+		p->source_word = "profile";
 	}
 	return 0;
 }
@@ -153,7 +151,7 @@ static struct json_object *build_tuning_json(const struct tuning *p, struct meas
 	out_int(doc, "r_us", p->r_us);
 	out_int(doc, "rtt_us", p->rtt_us);
 	out_bool(doc, "rtt_measured", p->rtt_measured);
-	out_text(doc, "now_source", p->current_source);
+	out_text(doc, "now_source", p->source_word);
 	out_bool(doc, "now_fits", p->current_fits);
 	out_int_if(doc, "path_failover_ms", p->derived.path_failover_ms,
 		   p->derived.path_failover_ms);
