@@ -7,7 +7,7 @@
 
 #include "daemon/control/server.h"
 
-#define LIMIT_MS 5000
+#define LIMIT_MS 20000
 
 extern char control_dir[64], control_path[96], control_err[256];
 extern struct rf_control *control;

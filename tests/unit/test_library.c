@@ -28,6 +28,7 @@
 
 #define MS 1000000ull
 #define CONNECTIONS 8
+#define LIMIT_MS 20000 /* This limit only detects a hang. */
 
 enum act { NOTHING, BEGIN, END, FLOOD, GARBAGE, DROP };
 enum answer { GOOD, HOLE, TOO_LONG, NO_END, OTHER_VERSION, SHORT };
@@ -242,7 +243,7 @@ static int teardown(void **state)
 static void tell(enum act what)
 {
 	told->act = what;
-	for (int i = 0; i < 2000 && told->act; i++)
+	for (int i = 0; i < LIMIT_MS / 2 && told->act; i++)
 		poll(NULL, 0, 2);
 	assert_int_equal(told->act, NOTHING);
 }
@@ -258,7 +259,7 @@ static void lead(struct ringfence *r, uint64_t epoch)
 {
 	told->epoch = epoch;
 	tell(BEGIN);
-	assert_int_equal(ringfence_acquire(r, 5000), 0);
+	assert_int_equal(ringfence_acquire(r, LIMIT_MS), 0);
 	assert_int_equal(ringfence_epoch(r), epoch);
 }
 
@@ -390,27 +391,27 @@ static void every_cause_of_loss(void **state)
 	for (size_t i = 0; i < sizeof(ways) / sizeof(*ways); i++) {
 		lead(r, 7 + i);
 		tell(ways[i].act);
-		assert_true(loses(r, 1000));
+		assert_true(loses(r, LIMIT_MS));
 		says(r, ways[i].words);
 		assert_true(readable(r));
 		assert_int_equal(ringfence_release(r), 0);
 		assert_int_equal(ringfence_acquire(r, 0), -ETIMEDOUT); /* joined anew */
 	}
-	told->left_ms = 100; /* another node leads: found out by asking */
+	told->left_ms = 1000; /* another node leads: found out by asking */
 	lead(r, 20);
 	told->leads = false;
-	assert_true(loses(r, 2000));
+	assert_true(loses(r, LIMIT_MS));
 	says(r, "no longer the leader");
 	ringfence_release(r);
 	told->leads = true;
 	lead(r, 21); /* the same node, in another epoch */
 	told->epoch = 22;
-	assert_true(loses(r, 2000));
+	assert_true(loses(r, LIMIT_MS));
 	ringfence_release(r);
 	lead(r, 23);
-	assert_false(loses(r, 500)); /* renewed again and again */
+	assert_false(loses(r, 2500)); /* renewed again and again */
 	stop();
-	assert_true(loses(r, 1000)); /* it died */
+	assert_true(loses(r, LIMIT_MS)); /* it died */
 	says(r, "connection to the daemon was lost");
 }
 
@@ -433,7 +434,8 @@ static void forked_child_causes_no_wakeups(void **state)
 	lead(r, 7);
 	stop();
 	start();
-	assert_true(loses(r, 1000));
+	assert_true(loses(r, LIMIT_MS));
+	says(r, "connection to the daemon was lost");
 	assert_int_equal(ringfence_release(r), 0);
 	assert_int_equal(ringfence_acquire(r, 0), -ETIMEDOUT);
 	assert_false(readable(r));
@@ -450,10 +452,11 @@ static void a_daemon_that_hangs_is_lost_with_its_lease(void **state)
 	lead(r, 7);
 	told->hangs = true;
 	deadline = ringfence_deadline_ns(r);
-	while (ringfence_check(r) == 1)
+	for (uint64_t asked = now_ns(); ringfence_check(r) == 1; asked = now_ns()) {
+		assert_true(asked <= deadline);
 		poll(NULL, 0, 5);
+	}
 	assert_true(now_ns() >= deadline);
-	assert_true(now_ns() < deadline + 1500 * MS);
 	says(r, "does not answer");
 	assert_true(readable(r));
 	told->hangs = false;
@@ -466,7 +469,7 @@ static void await_question(struct ringfence *r)
 {
 	struct pollfd f = {.fd = ringfence_fd(r), .events = POLLIN};
 
-	assert_int_equal(poll(&f, 1, 5000), 1);
+	assert_int_equal(poll(&f, 1, LIMIT_MS), 1);
 	assert_int_equal(ringfence_check(r), 1);
 }
 
@@ -489,7 +492,7 @@ static void late_reply_does_not_shorten_the_lease(void **state)
 static void lead_with_driver(struct ringfence *r, const char *driver)
 {
 	snprintf(told->driver, sizeof(told->driver), "%s", driver);
-	told->left_ms = 400;
+	told->left_ms = 1000;
 	told->grace_ms = 200;
 	assert_int_equal(ringfence_stop_deadline_ns(r), 0);
 	lead(r, 7);
@@ -512,7 +515,7 @@ static void begin_closing(struct ringfence *r)
 {
 	told->closes = true;
 	tell(END);
-	assert_true(loses(r, 5000));
+	assert_true(loses(r, LIMIT_MS));
 }
 
 static void stop_deadline_follows_lease_and_grace(void **state)
@@ -525,9 +528,9 @@ static void stop_deadline_follows_lease_and_grace(void **state)
 	await_question(r);
 	assert_int_equal(ringfence_stop_deadline_ns(r), ringfence_deadline_ns(r) + 10 * MS);
 	begin_closing(r);
-	assert_false(reaches_stop_deadline(r, 600));
+	assert_false(reaches_stop_deadline(r, 1500));
 	told->left_ms = 0; /* the daemon no longer renews */
-	assert_true(reaches_stop_deadline(r, 1000));
+	assert_true(reaches_stop_deadline(r, LIMIT_MS));
 	says(r, "ended");
 }
 
@@ -547,9 +550,9 @@ static void stop_deadline_of_a_reservation_needs_the_daemon(void **state)
 	lead_with_driver(r, "reservation");
 	begin_closing(r);
 	told->left_ms = 0;
-	assert_false(reaches_stop_deadline(r, 600));
+	assert_false(reaches_stop_deadline(r, 1500));
 	told->closes = told->leads = false; /* a new incarnation, which waits for no session */
-	assert_true(reaches_stop_deadline(r, 1000));
+	assert_true(reaches_stop_deadline(r, LIMIT_MS));
 }
 
 static void state_is_whole_or_refused(void **state)
@@ -596,17 +599,17 @@ static void changes_need_the_leadership(void **state)
 	struct ringfence *r = *state;
 	size_t length;
 
-	assert_int_equal(ringfence_state_put(r, "x", 1, 100), -ESTALE);
-	assert_int_equal(ringfence_work_begin(r, "id", "", 100), -ESTALE);
-	assert_int_equal(ringfence_work_end(r, "id", 100), -ESTALE);
+	assert_int_equal(ringfence_state_put(r, "x", 1, LIMIT_MS), -ESTALE);
+	assert_int_equal(ringfence_work_begin(r, "id", "", LIMIT_MS), -ESTALE);
+	assert_int_equal(ringfence_work_end(r, "id", LIMIT_MS), -ESTALE);
 	lead(r, 7);
-	assert_int_equal(ringfence_state_put(r, big, sizeof(big), 100), -EINVAL);
-	assert_int_equal(ringfence_state_put(r, big, RINGFENCE_STATE_MAX, 1000), 0);
+	assert_int_equal(ringfence_state_put(r, big, sizeof(big), LIMIT_MS), -EINVAL);
+	assert_int_equal(ringfence_state_put(r, big, RINGFENCE_STATE_MAX, LIMIT_MS), 0);
 	assert_int_equal(ringfence_state_put(r, "", 0, -1), 0);
 	strcpy(told->text, "why not");
 	for (size_t i = 0; i < sizeof(codes) / sizeof(*codes); i++) {
 		told->code = codes[i].code;
-		assert_int_equal(ringfence_state_put(r, "x", 1, 100), codes[i].error);
+		assert_int_equal(ringfence_state_put(r, "x", 1, LIMIT_MS), codes[i].error);
 		assert_string_equal(ringfence_error(r), "why not");
 		assert_int_equal(ringfence_state_get(r, NULL, 0, &length), codes[i].error);
 		assert_int_equal(ringfence_work_end(r, "id", 0), codes[i].error);
@@ -617,7 +620,7 @@ static void changes_need_the_leadership(void **state)
 	told->hangs = false;
 	tell(END);
 	assert_int_equal(ringfence_check(r), 0);
-	assert_int_equal(ringfence_state_put(r, "x", 1, 100), -ESTALE);
+	assert_int_equal(ringfence_state_put(r, "x", 1, LIMIT_MS), -ESTALE);
 }
 
 static void work_results_are_distinct(void **state)
@@ -629,17 +632,17 @@ static void work_results_are_distinct(void **state)
 	lead(r, 7);
 	memset(longer, 'w', sizeof(longer) - 1);
 	longer[sizeof(longer) - 1] = 0;
-	assert_int_equal(ringfence_work_begin(r, longer, "", 100), -EINVAL);
-	assert_int_equal(ringfence_work_begin(r, "id", longer, 100), -EINVAL);
+	assert_int_equal(ringfence_work_begin(r, longer, "", LIMIT_MS), -EINVAL);
+	assert_int_equal(ringfence_work_begin(r, "id", longer, LIMIT_MS), -EINVAL);
 	strcpy(told->text, "begun");
-	assert_int_equal(ringfence_work_begin(r, "id", "text", 100), RINGFENCE_BEGUN);
+	assert_int_equal(ringfence_work_begin(r, "id", "text", LIMIT_MS), RINGFENCE_BEGUN);
 	assert_string_equal(ringfence_error(r), "");
 	strcpy(told->text, "begun before");
-	assert_int_equal(ringfence_work_begin(r, "id", "", 100), RINGFENCE_BEGUN_BEFORE);
+	assert_int_equal(ringfence_work_begin(r, "id", "", LIMIT_MS), RINGFENCE_BEGUN_BEFORE);
 	strcpy(told->text, "repeated");
-	assert_int_equal(ringfence_work_begin(r, "id", "", 100), RINGFENCE_REPEATED);
+	assert_int_equal(ringfence_work_begin(r, "id", "", LIMIT_MS), RINGFENCE_REPEATED);
 	strcpy(told->text, "");
-	assert_int_equal(ringfence_work_end(r, "id", 100), 0);
+	assert_int_equal(ringfence_work_end(r, "id", LIMIT_MS), 0);
 	assert_int_equal(ringfence_work_list(r, work, 4), 3);
 	assert_int_equal(work[2].times, 4);
 	assert_int_equal(strlen(work[2].id), sizeof(work[2].id) - 1);
