@@ -89,6 +89,15 @@ expect "the old package stays" [ "$(in_machine rpm -q --qf '%{VERSION}' ringfenc
 expect "the old program stays" in_machine cmp /usr/sbin/ringfenced "/proc/$old/exe"
 expect "and the daemon goes on" [ "$(property ringfenced.service MainPID)" = "$old" ]
 in_machine rm /etc/ringfence/conf.d/health.conf
+# tests/system/deb/older-release.sh covers the other causes.
+in_machine sh -c 'mkdir -p /etc/ringfence/steps && echo "# address start|stop" >/etc/ringfence/steps/address'
+for name in ringfence{,-agents,-dkms,-lvm} libringfence0 nbdkit-plugin-ringfence; do
+	in_machine sh -c "cd /mnt/lab && rpm --nodeps -U next/$name-$next-*.rpm" >"$LAB/out" 2>&1 &&
+		lab_fail "$name accepted the script of an older release"
+	expect_output "^$name $next was not installed, because a release before 0.4.0 has generated these files"
+	expect "the old $name stays" [ "$(in_machine rpm -q --qf '%{VERSION}' "$name")" = "$version" ]
+done
+in_machine rm -r /etc/ringfence/steps
 rpm_there --reinstall 'now/*.rpm'
 expect "dkms still has the module" dkms_has "$version"
 must 20 "it leads after the reinstallation" leads_here
