@@ -6,6 +6,8 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -136,12 +138,35 @@ static void program_can_lead_a_group(void **state)
 	assert_int_equal(rf_spawn_group((char *[]){"/nonexistent", NULL}, &pid), -ENOENT);
 }
 
+/* clone3() refuses a directory that is no cgroup, as it does under a seccomp filter. */
+static void child_enters_its_cgroup_without_clone3(void **state)
+{
+	char directory[] = "/tmp/rf-cgroup-XXXXXX", path[64], text[4] = "";
+	pid_t pid;
+	int fd;
+
+	(void)state;
+	assert_non_null(mkdtemp(directory));
+	snprintf(path, sizeof(path), "%s/cgroup.procs", directory);
+	fd = open(path, O_RDONLY | O_CREAT, 0600);
+	pid = rf_fork(&(struct rf_child){.cgroup = directory});
+	if (!pid)
+		_exit(0);
+	assert_int_equal(await_exit_code(pid), 0);
+	assert_int_equal(read(fd, text, sizeof(text) - 1), 1);
+	assert_string_equal(text, "0");
+	close(fd);
+	unlink(path);
+	rmdir(directory);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(child_has_its_name_and_only_the_listed_descriptors),
 		cmocka_unit_test(descriptor_with_the_right_number_survives_exec),
 		cmocka_unit_test(child_with_an_invalid_descriptor_does_not_run),
+		cmocka_unit_test(child_enters_its_cgroup_without_clone3),
 		cmocka_unit_test(child_ends_with_its_parent),
 		cmocka_unit_test(program_gets_its_descriptor_and_no_blocked_signal),
 		cmocka_unit_test(program_can_lead_a_group),

@@ -30,6 +30,25 @@ static pid_t clone_into_cgroup(const char *cgroup)
 	return pid;
 }
 
+/*
+ * Forks where seccomp refuses clone3(), as it does under RestrictNamespaces= of systemd and in
+ * many containers.
+ */
+static pid_t fork_and_enter_cgroup(const char *cgroup)
+{
+	const int directory = open(cgroup, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	const int procs = openat(directory, "cgroup.procs", O_WRONLY | O_CLOEXEC);
+	pid_t pid;
+
+	close(directory);
+	pid = fork();
+	if (!pid)
+		(void)!write(procs, "0", 1);
+	if (procs >= 0)
+		close(procs);
+	return pid;
+}
+
 /* dup2(2) would leave FD_CLOEXEC set on a descriptor that already has the right number. */
 static bool assign_fd(int from, int to)
 {
@@ -54,10 +73,11 @@ static void set_up_child(const struct rf_child *c, pid_t parent)
 pid_t rf_fork(const struct rf_child *c)
 {
 	const pid_t parent = getpid();
-	pid_t pid = c && c->cgroup && *c->cgroup ? clone_into_cgroup(c->cgroup) : -1;
+	const bool has_cgroup = c && c->cgroup && *c->cgroup;
+	pid_t pid = has_cgroup ? clone_into_cgroup(c->cgroup) : fork();
 
-	if (pid < 0)
-		pid = fork();
+	if (pid < 0 && has_cgroup)
+		pid = fork_and_enter_cgroup(c->cgroup);
 	if (!pid && c)
 		set_up_child(c, parent);
 	return pid;
