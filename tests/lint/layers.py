@@ -65,7 +65,7 @@ _TABLE: list[tuple[str, str]] = [
     # The tools use the on-disk records and the control socket.
     ("tools/libringfence", "daemon/lib/cache"),
     ("tools/lvm", "libringfence daemon/lib/area"),
-    ("tools/common", "libringfence daemon/lib/format daemon/lib/sys"),
+    ("tools/common", "libringfence daemon/lib/format daemon/lib/status daemon/lib/sys"),
     ("tools/exporter", "common"),
     ("tools/packaging", "daemon/lib/config"),
     ("tools/cli", "daemon/lib/config daemon/lib/status daemon/service/stop common"),

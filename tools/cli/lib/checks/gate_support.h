@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tells whether this host can provide a gate. The functions print nothing. */
+/* Checks whether this host can provide a gate. The functions print nothing. */
 #ifndef RF_TOOLS_CLI_LIB_CHECKS_GATE_SUPPORT_H
 #define RF_TOOLS_CLI_LIB_CHECKS_GATE_SUPPORT_H
 
