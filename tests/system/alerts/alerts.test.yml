@@ -82,22 +82,6 @@ tests:
               summary: 'a: ringfenced or ringfence-exporter is not responding'
               description: 'Check that the host is up. On the host, run `ringfence status` and `systemctl status ringfenced ringfence-exporter`.'
 
-  - name: nobody knows a leader
-    interval: 15s
-    input_series:
-      - {series: 'ringfence_has_leader{volume="vol0",instance="a"}', values: '1x4 0x20'}
-      - {series: 'ringfence_has_leader{volume="vol0",instance="b"}', values: '1x4 0x20'}
-    alert_rule_test:
-      - {eval_time: 1m30s, alertname: RingfenceNoLeader}
-      - eval_time: 2m
-        alertname: RingfenceNoLeader
-        exp_alerts:
-          - exp_labels: {severity: critical, volume: vol0}
-            exp_annotations:
-              writable: It is not known whether the volumes can be written.
-              summary: 'volume vol0 has no leader, so no host can write to it'
-              description: 'Run `ringfence status` on each host to see the reason and the remedy. To check the quorum disks without a daemon, run `ringfence verify DEVICE`.'
-
   - name: two clusters have a volume of one name, and one of them has no leader
     interval: 15s
     input_series:
@@ -188,21 +172,6 @@ tests:
               description: 'The metrics of this host are stale. Check the timer or cron job that runs `ringfence metrics --textfile`.'
 
   - name: the NBD server of fence = target is dead
-    interval: 15s
-    input_series:
-      - {series: 'ringfence_fence_operations_total{volume="vol0",instance="a",way="status",result="failed"}', values: '0x20 0+3x20'}
-    alert_rule_test:
-      - {eval_time: 5m, alertname: RingfenceFenceSilent}
-      - eval_time: 7m
-        alertname: RingfenceFenceSilent
-        exp_alerts:
-          - exp_labels: {severity: critical, volume: vol0, instance: a, way: status, result: failed}
-            exp_annotations:
-              writable: It is not known whether the volumes can be written.
-              summary: 'a: the fence of volume vol0 cannot be used'
-              description: &target 'Run `ringfence status` on a to see the address or device. With `fence = target`, no host can write while the NBD server is down, so run `systemctl status ringfence-target` on the storage host. With a gate or reservations, this host cannot lead.'
-
-  - name: the same, as a daemon tells it that knows by itself
     interval: 5s
     input_series:
       - {series: 'ringfence_fence_failing{volume="vol0",instance="a"}', values: '0x20 1x20 0x20'}
@@ -216,7 +185,7 @@ tests:
             exp_annotations:
               writable: It is not known whether the volumes can be written.
               summary: 'a: the fence of volume vol0 cannot be used (nbd://san)'
-              description: *target
+              description: &target 'Run `ringfence status` on a to see the address or device. With `fence = target`, no host can write while the NBD server is down, so run `systemctl status ringfence-target` on the storage host. With a gate or reservations, this host cannot lead.'
       - {eval_time: 4m, alertname: RingfenceFenceSilent}
 
   - name: a host obeyed a stop order, and was started again
@@ -281,6 +250,8 @@ tests:
   - name: two hosts claim to lead for more than a minute
     interval: 15s
     input_series:
+      - *info1
+      - *info2
       - {series: 'ringfence_is_leader{volume="vol0",instance="a"}', values: '1x20'}
       - {series: 'ringfence_is_leader{volume="vol0",instance="b"}', values: '0x3 1x20'}
     alert_rule_test:
@@ -288,25 +259,26 @@ tests:
       - eval_time: 2m15s
         alertname: RingfenceTwoLeaders
         exp_alerts:
-          - exp_labels: {severity: critical, volume: vol0}
+          - exp_labels: {severity: critical, volume: vol0, area: a0, cluster: x}
             exp_annotations:
-              writable: It is not known whether the volumes can be written.
-              summary: 'possible split brain: more than one host reports that it leads vol0'
+              writable: No reachable host can write vol0 now.
+              summary: 'possible split brain: more than one host reports that it leads vol0 of cluster x'
               description: 'Scrapes can overlap briefly during a handover, but not for a minute. Stop the applications that write to the volume, and save the output of `ringfence dump --record claims DEVICE`. See SPLIT BRAIN in ringfence-troubleshooting(7).'
 
   - name: five and more leaders in a quarter of an hour
     interval: 15s
     input_series:
+      - *info1
       - {series: 'ringfence_epoch{volume="vol0",instance="a"}', values: '1x60 2x4 3x4 4x4 5x4 6x4 7x4 8x4'}
     alert_rule_test:
       - {eval_time: 18m, alertname: RingfenceLeaderChanges}
       - eval_time: 21m
         alertname: RingfenceLeaderChanges
         exp_alerts:
-          - exp_labels: {severity: warning, volume: vol0}
+          - exp_labels: {severity: warning, volume: vol0, area: a0, cluster: x}
             exp_annotations:
-              writable: It is not known whether the volumes can be written.
-              summary: 'volume vol0 is flapping: its leader changed more than 4 times in 15 minutes'
+              writable: No reachable host can write vol0 now.
+              summary: 'volume vol0 of cluster x is flapping: its leader changed more than 4 times in 15 minutes'
               description: 'Run `ringfence history DEVICE` to see the cause of each change. Check ringfence_lease_renewal_duration_seconds for slow quorum disks.'
 
   - name: a renewal came too late

@@ -4,8 +4,8 @@
 # The rules assume a scrape job named "ringfence". Change `job="ringfence"` if yours differs.
 #
 # Volumes of different clusters can have the same name, so the rules join on
-# ringfence_volume_info, which identifies the area and the reporting node. For older daemons
-# without that metric, the rules fall back to the volume name.
+# ringfence_volume_info, which identifies the area and the reporting node. A daemon that waits
+# for its quorum disks does not know the area, so its ringfence_protected has only the volume name.
 groups:
   - name: ringfence
     rules:
@@ -53,8 +53,7 @@ groups:
         # Either no node knows of a leader, or the epoch's owner cannot finish a takeover or release.
         expr: >
           max by (area, cluster, volume) (
-          ringfence_has_leader * on (job, instance, volume) group_left (area, cluster) ringfence_volume_info
-          or on (job, instance, volume) ringfence_has_leader) == 0
+          ringfence_has_leader * on (job, instance, volume) group_left (area, cluster) ringfence_volume_info) == 0
           or max by (area, cluster, volume) (
           ringfence_waiting{reason=~"disk|exclusion|fence|drain|ending|cannot-fence"}
           * on (job, instance, volume) group_left (area, cluster) ringfence_volume_info) > 0
@@ -109,8 +108,7 @@ groups:
         # Count nodes instead of scrape targets, because one node can be scraped twice.
         expr: >
           count by (area, cluster, volume) (max by (area, cluster, volume, node) (
-          ringfence_is_leader * on (job, instance, volume) group_left (area, cluster, node) ringfence_volume_info
-          or on (job, instance, volume) label_replace(ringfence_is_leader, "node", "$1", "instance", "(.*)")) == 1) > 1
+          ringfence_is_leader * on (job, instance, volume) group_left (area, cluster, node) ringfence_volume_info) == 1) > 1
         for: 1m
         labels:
           severity: critical
@@ -123,11 +121,9 @@ groups:
         # Each leader change increases the epoch. Epoch 0, from a daemon that has just started, is ignored.
         expr: >
           max by (area, cluster, volume) (
-          ringfence_epoch * on (job, instance, volume) group_left (area, cluster) ringfence_volume_info
-          or on (job, instance, volume) ringfence_epoch)
+          ringfence_epoch * on (job, instance, volume) group_left (area, cluster) ringfence_volume_info)
           - (max by (area, cluster, volume) (
-          ringfence_epoch offset 15m * on (job, instance, volume) group_left (area, cluster) ringfence_volume_info offset 15m
-          or on (job, instance, volume) ringfence_epoch offset 15m) > 0) > 4
+          ringfence_epoch offset 15m * on (job, instance, volume) group_left (area, cluster) ringfence_volume_info offset 15m) > 0) > 4
         labels:
           severity: warning
         annotations:
@@ -252,12 +248,7 @@ groups:
           description: "This host may be unable to take over or release the volume, and the previous leader may not be fenced. Run `ringfence status` to see the leader, and `journalctl -u ringfenced | grep fencer` to see the error."
 
       - alert: RingfenceFenceSilent
-        # Older daemons lack ringfence_fence_failing. They poll the fence every five seconds while
-        # the volume has a leader, so the rule counts their failed status requests.
-        expr: >
-          ringfence_fence_failing == 1
-          or (increase(ringfence_fence_operations_total{way="status",result=~"failed|uncertain|busy"}[1m]) > 3
-          unless on (job, instance, volume) ringfence_fence_failing)
+        expr: ringfence_fence_failing == 1
         for: 15s
         labels:
           severity: critical
