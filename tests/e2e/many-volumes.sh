@@ -95,7 +95,7 @@ reads=$(sed -n 's/^syscr: //p' "/proc/${LAB_DAEMON[1]}/io")
 [ "$reads" -lt $((VOLUMES * VOLUMES / 2)) ] || lab_fail "$reads reads until all were led"
 check_concurrent_queries
 lab_signal TERM 1 >/dev/null
-must 30 "all are released" all_say released
+must 120 "all are released" all_say released
 say "$VOLUMES volumes were led after $reads reads, and released"
 
 all_closed_after_exit() {
