@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Checks the parts of a service. The expected parts are read from the unit files and from the
- * state files of the scripts in tools/cli/lib/service/steps. This also covers edited units and
- * units from earlier releases.
+ * state files of the scripts in tools/cli/lib/service/steps. This also covers edited units.
  */
 #include <arpa/inet.h>
 #include <errno.h>

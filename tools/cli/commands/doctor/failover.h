@@ -13,8 +13,6 @@
 
 /* This environment variable selects a step. A step is not safe outside the test. */
 #define FAILOVER_STEP_VARIABLE "RINGFENCE_FAILOVER_STEP"
-/* This script waits until no job of systemd matches a regular expression. */
-#define AWAIT_JOB(pattern) "while systemctl list-jobs | grep -q '" pattern "'; do sleep 1; done"
 
 int failover_run_test(const struct rf_config *config, bool yes);
 /* Runs a step and prints its reply, in which the key "status" holds its exit code. */

@@ -40,10 +40,14 @@ static const char pause_script[] = RUN_UNIT
 	"--unit " PAUSE_UNIT " -p RuntimeMaxSec=900 "
 	"-p 'ExecStartPre=env ringfence pause' -p 'ExecStopPost=env ringfence resume' " STEP
 	"abstain" DOCTOR;
+static const char await_script[] =
+	"while jobs=$(systemctl list-jobs) || exit; echo \"$jobs\" | grep -q " TEST_UNIT
+	"; do sleep 1; done";
 /* This script prints the units whose main process works in a filesystem of a volume. */
 static const char users_script[] =
 	"for u in $(sed -n 's,.*/\\(.*\\.service\\)\\.d/.*,\\1,p' " SERVICES_DIR "/*); do\n"
-	"n=$(findmnt -rno MAJ:MIN -T /proc/$(systemctl show -P MainPID $u)/cwd | tail -n 1)\n"
+	"pid=$(systemctl show -P MainPID $u) || exit\n"
+	"n=$(findmnt -rno MAJ:MIN -T /proc/$pid/cwd | tail -n 1)\n"
 	"! grep -qs \"^$n \" /run/ringfence-*/mounted || printf ' %s ' $u; done";
 
 static const struct out_col round_cols[] = {
@@ -286,7 +290,7 @@ static int run_test_round(struct json_object *leader, struct json_object *round)
 	rc = rc ?: run_test_script(from, hang_script, round);
 	/* The unit outlives a lost connection. */
 	if (rc)
-		run_test_script(from, AWAIT_JOB(TEST_UNIT), NULL);
+		run_test_script(from, await_script, NULL);
 	run_on_other_standbys(leader, round, "systemctl stop '" PAUSE_UNIT ".*'");
 	if (json_row_number(round, "takeover_ms"))
 		rc = failover_get_worse(rc, verify_new_leader(to, round)
