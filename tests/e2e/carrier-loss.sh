@@ -26,8 +26,8 @@ never 1 "it takes the volume back" lab_is_leader "$first"
 
 LAB_LEADER=$other
 lines=$(lab_count_log_lines "$other")
-plug 1 down
-plug 2 down
+# One process removes both carriers, because a leader that lost its carrier alone would yield.
+printf 'link set p%s down\n' "$first" "$other" | ip -n "$LAB_TAG-b" -batch -
 must 3 "both have no carrier" eval 'lab_has_logged_since "$other" "$lines" "have lost their carrier"'
 never 2 "the leader leaves though nobody is better off" lab_has_logged_since "$other" "$lines" ' losing '
 lab_check

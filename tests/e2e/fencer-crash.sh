@@ -68,8 +68,9 @@ must 8 "and writes" lab_wrote_since "$mark"
 # One that dies each time is tried less and less often, and the node can be stopped.
 for k in 1 2 3; do
 	must 10 "fencer $k" has_fencer "$first"
-	kill -KILL "$(fencer_of "${LAB_DAEMON[$first]}")"
-	must 3 "its death $k is seen" eval '! has_fencer "$first"'
+	fencer=$(fencer_of "${LAB_DAEMON[$first]}")
+	kill -KILL "$fencer"
+	must 3 "fencer $k exits" eval '[ "$(fencer_of "${LAB_DAEMON[$first]}")" != "$fencer" ]'
 done
 must 30 "the wait grows to 2 s or more" lab_has_logged "$first" 'restarted in ([2-9]|[0-9]{2,})[0-9]{3} ms'
 mark=$("$LAB_BIN/rf-mark")

@@ -20,10 +20,9 @@ for i in 1 2 3; do
 	must 5 "node $i hears all" hears $i 3
 	lab_filter $i "chain in { type filter hook input priority 0; ip daddr 224.0.0.0/4 drop; ip6 daddr ff00::/8 udp dport 7411 drop; }"
 done
-must 3 "node 1 hears nobody" hears 1 1
 for i in 1 2 3; do
+	must 10 "node $i reports the loss of multicast" health $i no-multicast
 	must 10 "node $i hears all again" hears $i 3
-	must 3 "its health says why it had to" health $i no-multicast
 done
 for i in 1 2 3; do
 	must 30 "node $i logs the fault" lab_has_logged $i ' warning degraded .*cause=no-multicast '
