@@ -89,7 +89,7 @@ static bool is_node_silent(const struct rf_node_facts *n)
 #define FACTS_VOLUMES struct rf_volume_facts
 #define FACTS_FENCES struct rf_fence_facts
 #define FACTS_NODES struct rf_node_facts
-#define FACTS_DAMAGE struct rf_ctl_damage
+#define FACTS_DAMAGE struct rf_damage
 #define FACTS_KEYS struct rf_key_status
 #define FACTS_REFUSED struct rf_refused_node
 
@@ -136,7 +136,7 @@ void rf_status_send_node(struct rf_value_writer *w, const struct rf_node_facts *
 	send_object(w, RF_STATUS_NODES, node);
 }
 
-void rf_status_send_damage(struct rf_value_writer *w, const struct rf_ctl_damage *damage)
+void rf_status_send_damage(struct rf_value_writer *w, const struct rf_damage *damage)
 {
 	send_object(w, RF_STATUS_DAMAGE, damage);
 }

@@ -78,7 +78,7 @@ void rf_status_send_volume(struct rf_value_writer *writer,
 			   const struct rf_volume_facts *volume);
 void rf_status_send_fence(struct rf_value_writer *writer, const struct rf_fence_facts *fence);
 void rf_status_send_node(struct rf_value_writer *writer, const struct rf_node_facts *node);
-void rf_status_send_damage(struct rf_value_writer *writer, const struct rf_ctl_damage *damage);
+void rf_status_send_damage(struct rf_value_writer *writer, const struct rf_damage *damage);
 void rf_status_send_key(struct rf_value_writer *writer, const struct rf_key_status *key);
 void rf_status_send_refused(struct rf_value_writer *writer,
 			    const struct rf_refused_node *refused);

@@ -8,10 +8,10 @@
 #include "reopen.h"
 #include "scrub.h"
 
-static struct rf_ctl_damage make_damage(const struct area_state *p, uint32_t disk,
-					const char *device)
+static struct rf_damage make_damage(const struct area_state *p, uint32_t disk,
+				    const char *device)
 {
-	struct rf_ctl_damage r = {.area = p->index, .disk = disk, .offset_bytes = UINT64_MAX};
+	struct rf_damage r = {.area = p->index, .disk = disk, .offset_bytes = UINT64_MAX};
 
 	snprintf(r.device, sizeof(r.device), "%s", device);
 	return r;
@@ -21,7 +21,7 @@ static void send_disk_errors(struct rf_value_writer *w, const struct area_state 
 {
 	for (uint32_t path = 0; path < p->area.super.disk_count; path++) {
 		const char *text = rf_reopen_disk_error(p, path);
-		struct rf_ctl_damage r;
+		struct rf_damage r;
 
 		r = make_damage(p, RF_NO_DISK, p->area.disks.disk[path]);
 		for (uint32_t d = 0; d < p->area.super.disk_count; d++)
@@ -42,8 +42,7 @@ static void send_bad_records(struct rf_value_writer *w, const struct area_state 
 {
 	for (uint32_t i = 0; i < p->scrub->findings; i++) {
 		const struct rf_scrub_finding *f = &p->scrub->finding[i];
-		struct rf_ctl_damage r =
-			make_damage(p, f->disk, rf_scrub_device_path(p, f->disk));
+		struct rf_damage r = make_damage(p, f->disk, rf_scrub_device_path(p, f->disk));
 
 		if (!rf_scrub_is_confirmed(f))
 			continue;

@@ -81,7 +81,7 @@ static void objects_go_to_their_lists(void **state)
 	rf_status_send_daemon(&w, &(struct rf_daemon_facts){.pid = 5, .rejected = {1, 2}});
 	rf_status_send_key(&w, &(struct rf_key_status){.id = 7, .print = "ab"});
 	rf_status_send_refused(&w, &(struct rf_refused_node){.node = 2, .id = 8});
-	rf_status_send_damage(&w, &(struct rf_ctl_damage){.disk = RF_NO_DISK, .text = "bad"});
+	rf_status_send_damage(&w, &(struct rf_damage){.disk = RF_NO_DISK, .text = "bad"});
 	rf_status_send_volume(&w, &joining);
 	rf_status_send_volume(&w, &leader);
 	rf_status_send_fence(&w, &(struct rf_fence_facts){3, RF_FENCED_GATE});
@@ -123,7 +123,7 @@ static void objects_continue_in_the_next_packet(void **state)
 	assert_true(status_decode(&s));
 	assert_true(s.packets > 1);
 	assert_int_equal(s.volumes, RF_VOLUMES_MAX);
-	for (const struct rf_ctl_volume *v = s.volume; v < s.volume + s.volumes; v++) {
+	for (const struct status_volume *v = s.volume; v < s.volume + s.volumes; v++) {
 		assert_string_equal(v->name, "vol1");
 		assert_int_equal(v->role, RF_ROLE_ACTIVE);
 		assert_int_equal(v->epoch, UINT64_MAX);

@@ -35,7 +35,7 @@ int node_arg_from_status(const struct control_status *s, uint32_t area, const ch
 	struct rf_host_match m = {.wanted = wanted};
 	uint32_t highest = 0;
 
-	for (const struct rf_ctl_node *n = s->node; n < s->node + s->nodes; n++) {
+	for (const struct status_node *n = s->node; n < s->node + s->nodes; n++) {
 		if (n->area != area)
 			continue;
 		rf_host_match_add(&m, n->node, n->host);

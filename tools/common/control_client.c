@@ -284,7 +284,7 @@ int control_volume_status(const char *name, struct control_status *s)
 	return query_status(name, s, false);
 }
 
-static int query_volume(const char *name, struct rf_ctl_volume *row, bool quiet)
+static int query_volume(const char *name, struct status_volume *row, bool quiet)
 {
 	struct control_status s;
 	int rc = query_status(name, &s, quiet);
@@ -297,19 +297,19 @@ static int query_volume(const char *name, struct rf_ctl_volume *row, bool quiet)
 	return 0;
 }
 
-int control_get_volume(const char *name, struct rf_ctl_volume *row)
+int control_get_volume(const char *name, struct status_volume *row)
 {
 	return query_volume(name, row, false);
 }
 
-int control_get_volume_quiet(const char *name, struct rf_ctl_volume *row)
+int control_get_volume_quiet(const char *name, struct status_volume *row)
 {
 	return query_volume(name, row, true);
 }
 
 void control_note_waiting(const char *name)
 {
-	struct rf_ctl_volume v;
+	struct status_volume v;
 
 	if (control_get_volume_quiet(name, &v) || v.role == RF_ROLE_ACTIVE)
 		return;
@@ -326,28 +326,22 @@ void control_note_waiting(const char *name)
 		     name, v.waiting[0] ? ": " : ".", v.waiting);
 }
 
-bool control_is_pool(const struct control_status *s, const struct rf_ctl_volume *v)
-{
-	(void)s;
-	return v->is_pool;
-}
-
-bool control_volume_has_fault(const struct rf_ctl_volume *v)
+bool control_volume_has_fault(const struct status_volume *v)
 {
 	return v->trouble[0] &&
 	       strncmp(v->trouble, RF_LEADERLESS_PREFIX, strlen(RF_LEADERLESS_PREFIX)) != 0;
 }
 
-const struct rf_ctl_volume *control_find_volume(const struct control_status *s,
+const struct status_volume *control_find_volume(const struct control_status *s,
 						const char *name)
 {
-	for (const struct rf_ctl_volume *v = s->volume; v < s->volume + s->volumes; v++)
+	for (const struct status_volume *v = s->volume; v < s->volume + s->volumes; v++)
 		if (!strcmp(v->name, name))
 			return v;
 	return NULL;
 }
 
-bool control_is_same_group(const struct rf_ctl_volume *v, const struct rf_ctl_volume *w)
+bool control_is_same_group(const struct status_volume *v, const struct status_volume *w)
 {
 	return v && w &&
 	       (!strcmp(v->name, w->name) || (*v->group && !strcmp(v->group, w->group)));

@@ -58,9 +58,9 @@ int control_query_data(struct rf_ctl_request *request, const void *data, size_t 
  */
 int control_init_request(struct rf_ctl_request *request, unsigned verb, const char *volume);
 /* Gets the status of one volume, without its `object`. Returns an exit code. */
-int control_get_volume(const char *name, struct rf_ctl_volume *row);
+int control_get_volume(const char *name, struct status_volume *row);
 /* Does the same, but prints no message if the query fails. */
-int control_get_volume_quiet(const char *name, struct rf_ctl_volume *row);
+int control_get_volume_quiet(const char *name, struct status_volume *row);
 /*
  * The next two functions use the same requests as libringfence, which a daemon of the previous
  * release answers too. Commands on which running services depend use them instead of the
@@ -90,13 +90,11 @@ int control_volume_status(const char *name, struct control_status *s);
  * Returns true if the volume has a fault. A missing leader does not count as a fault here,
  * because the status reports it separately in the field `waiting`.
  */
-bool control_volume_has_fault(const struct rf_ctl_volume *v);
-/* Returns true if a volume row of the status describes a pool. */
-bool control_is_pool(const struct control_status *s, const struct rf_ctl_volume *v);
+bool control_volume_has_fault(const struct status_volume *v);
 /* Returns the row of a volume, or NULL. */
-const struct rf_ctl_volume *control_find_volume(const struct control_status *s,
+const struct status_volume *control_find_volume(const struct control_status *s,
 						const char *name);
 /* Returns true if two volumes always have the same leader. Either may be NULL. */
-bool control_is_same_group(const struct rf_ctl_volume *v, const struct rf_ctl_volume *w);
+bool control_is_same_group(const struct status_volume *v, const struct status_volume *w);
 
 #endif

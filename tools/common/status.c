@@ -107,7 +107,7 @@ static void copy_uuid(uint8_t to[RF_UUID_BYTES], const struct status_object *o, 
 
 #define COPY_TEXT(to, o, key) snprintf(to, sizeof(to), "%s", status_find_value(o, key)->text)
 
-static void decode_daemon(struct rf_ctl_daemon *d, const struct status_object *o)
+static void decode_daemon(struct status_daemon *d, const struct status_object *o)
 {
 	d->pid = (uint32_t)get_number(o, "pid");
 	d->loop_delay_max_us = (uint32_t)get_number(o, "loop_delay_max_us");
@@ -122,7 +122,7 @@ static void decode_daemon(struct rf_ctl_daemon *d, const struct status_object *o
 	COPY_TEXT(d->watchdog_last, o, "reset_by_watchdog");
 }
 
-static void decode_area(struct rf_ctl_area *a, const struct status_object *o)
+static void decode_area(struct status_area *a, const struct status_object *o)
 {
 	COPY_TEXT(a->cluster, o, "cluster");
 	COPY_TEXT(a->waiting, o, "waiting");
@@ -151,7 +151,7 @@ static void decode_area(struct rf_ctl_area *a, const struct status_object *o)
 	a->heartbeat_age_ms = (int64_t)get_optional_number(o, "heartbeat_age_ms");
 }
 
-static void decode_volume(struct rf_ctl_volume *v, const struct status_object *o)
+static void decode_volume(struct status_volume *v, const struct status_object *o)
 {
 	v->object = o;
 	COPY_TEXT(v->name, o, "volume");
@@ -177,7 +177,7 @@ static void decode_volume(struct rf_ctl_volume *v, const struct status_object *o
 	v->lease_left_ms = (int64_t)get_number(o, "lease_left_ms");
 }
 
-static void decode_node(struct rf_ctl_node *n, const struct status_object *o)
+static void decode_node(struct status_node *n, const struct status_object *o)
 {
 	n->object = o;
 	COPY_TEXT(n->host, o, "host");
@@ -194,7 +194,7 @@ static void decode_node(struct rf_ctl_node *n, const struct status_object *o)
 	n->disk_age_ms = (int64_t)get_optional_number(o, "disk_age_ms");
 }
 
-static void decode_damage(struct rf_ctl_damage *d, const struct status_object *o)
+static void decode_damage(struct rf_damage *d, const struct status_object *o)
 {
 	d->area = (uint32_t)get_number(o, "area");
 	d->disk = (uint32_t)get_optional_number(o, "disk");
@@ -204,7 +204,7 @@ static void decode_damage(struct rf_ctl_damage *d, const struct status_object *o
 	COPY_TEXT(d->text, o, "text");
 }
 
-static void decode_key(struct rf_ctl_key *k, const struct status_object *o)
+static void decode_key(struct status_key *k, const struct status_object *o)
 {
 	k->id = (uint32_t)get_number(o, "key");
 	if (o->kind == RF_STATUS_KEYS) {

@@ -17,7 +17,7 @@ struct status_object {
 	struct rf_status_value *value; /* The values that are not null. */
 };
 
-struct rf_ctl_daemon {
+struct status_daemon {
 	uint32_t pid, loop_delay_max_us;
 	char release[32];
 	uint64_t paused_unix_ns, log_lost;
@@ -26,7 +26,7 @@ struct rf_ctl_daemon {
 	char watchdog_text[RF_CTL_TEXT_BYTES], watchdog_last[RF_CTL_TEXT_BYTES];
 };
 
-struct rf_ctl_area {
+struct status_area {
 	char cluster[RF_NAME_BYTES];
 	uint8_t cluster_uuid[RF_UUID_BYTES], area_uuid[RF_UUID_BYTES];
 	uint64_t incarnation;
@@ -40,7 +40,7 @@ struct rf_ctl_area {
 	char waiting[RF_CTL_TEXT_BYTES];
 };
 
-struct rf_ctl_volume {
+struct status_volume {
 	const struct status_object *object; /* Valid until control_status_free(). */
 	char name[RF_NAME_BYTES], group[RF_NAME_BYTES];
 	uint32_t area,
@@ -57,7 +57,7 @@ struct rf_ctl_volume {
 	char trouble_cause[RF_METRIC_LABEL_BYTES], trouble[RF_CTL_TROUBLE_BYTES];
 };
 
-struct rf_ctl_node {
+struct status_node {
 	const struct status_object *object;
 	char host[RF_HOST_BYTES];
 	uint64_t incarnation;
@@ -70,7 +70,7 @@ struct rf_ctl_node {
 };
 
 /* A cluster key of this host if `node` is 0, and otherwise a node that uses another key. */
-struct rf_ctl_key {
+struct status_key {
 	uint32_t area, node, id;
 	char print[24];
 	char host[RF_HOST_BYTES], from[RF_CTL_ADDRESS_BYTES], text[RF_CTL_KEY_TEXT_BYTES];
@@ -86,13 +86,13 @@ struct control_status {
 	char **packet;
 	bool is_invalid; /* A packet was malformed. */
 
-	struct rf_ctl_daemon daemon;
+	struct status_daemon daemon;
 	unsigned areas, volumes, nodes, damages, keys;
-	struct rf_ctl_area *area;
-	struct rf_ctl_volume *volume;
-	struct rf_ctl_node *node;
-	struct rf_ctl_damage *damage;
-	struct rf_ctl_key *key;
+	struct status_area *area;
+	struct status_volume *volume;
+	struct status_node *node;
+	struct rf_damage *damage;
+	struct status_key *key;
 	/*
 	 * Lists the state of the systemd services on this host. The daemon does not report
 	 * them, so the caller gets the list from service_collect_reports().

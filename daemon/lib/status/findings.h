@@ -26,7 +26,7 @@ struct rf_watchdog_status {
 };
 
 /* An unusable quorum disk or a corrupt record. */
-struct rf_ctl_damage {
+struct rf_damage {
 	uint32_t area;
 	uint32_t disk; /* Index of the quorum disk in the area, or RF_NO_DISK. */
 	/* Offset of the corrupt record on the device; UINT64_MAX = the whole disk. */

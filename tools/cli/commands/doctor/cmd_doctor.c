@@ -103,14 +103,14 @@ static void report_key_mismatches(const struct control_status *s)
 	for (unsigned i = 0; i < s->keys; i++) {
 		if (!s->key[i].node)
 			continue;
-		format_key_sender(sender, s, &s->key[i]);
+		format_key_sender(sender, &s->key[i]);
 		doctor_report(DOCTOR_FAIL, "key", sender, NULL,
 			      "This node rejects datagrams from this sender: %s",
 			      s->key[i].text);
 	}
 }
 
-static void report_disk_heartbeat(const struct rf_ctl_area *a)
+static void report_disk_heartbeat(const struct status_area *a)
 {
 	bool is_stalled = a->health & RF_CTL_HEALTH_STILL;
 
@@ -134,7 +134,7 @@ static void report_volume_fault(const char *volume, const char *cause, const cha
 /*
  * Reports all faults of a volume. The status has only the first, and the metrics have the rest.
  */
-static void report_volume_faults(const struct rf_ctl_volume *v,
+static void report_volume_faults(const struct status_volume *v,
 				 const struct metric_rows *metrics)
 {
 	report_volume_fault(v->name, v->trouble_cause, v->trouble);
@@ -170,7 +170,7 @@ static void report_node_health(const struct doctor *d, uint32_t area)
 			      "This node reports these health flags: %s",
 			      format_health_flags(health_text, flags));
 	for (unsigned i = 0; i < d->status.volumes; i++) {
-		const struct rf_ctl_volume *v = &d->status.volume[i];
+		const struct status_volume *v = &d->status.volume[i];
 
 		if (!control_volume_has_fault(v) || v->area != area)
 			continue;
@@ -181,7 +181,7 @@ static void report_node_health(const struct doctor *d, uint32_t area)
 	prometheus_free(&metrics);
 }
 
-static void report_volume_leader(const struct rf_config *c, const struct rf_ctl_volume *v)
+static void report_volume_leader(const struct rf_config *c, const struct status_volume *v)
 {
 	uint32_t i = rf_config_find_volume(c, v->name);
 	bool is_pool = i < c->volumes && c->volume[i].is_pool;
@@ -227,7 +227,7 @@ static void check_daemon_status(struct doctor *d)
 	}
 	d->has_status = true;
 	for (unsigned i = 0; i < d->status.areas; i++) {
-		const struct rf_ctl_area *a = &d->status.area[i];
+		const struct status_area *a = &d->status.area[i];
 
 		doctor_report(a->joined ? DOCTOR_PASS : DOCTOR_WARN, "daemon", tool.socket,
 			      a->waiting,

@@ -427,7 +427,7 @@ static bool check_quorum_disk(struct doctor *d, unsigned a, const char *path)
 static void report_scrub_damage(const struct doctor *d)
 {
 	for (unsigned i = 0; i < d->status.damages; i++) {
-		const struct rf_ctl_damage *r = &d->status.damage[i];
+		const struct rf_damage *r = &d->status.damage[i];
 
 		doctor_report(DOCTOR_FAIL, "damage", r->device, NULL, "%s", r->text);
 	}

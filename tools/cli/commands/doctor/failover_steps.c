@@ -40,13 +40,13 @@ static struct {
 } local;
 
 #define for_each_volume(v)                                        \
-	for (const struct rf_ctl_volume *v = local.status.volume; \
+	for (const struct status_volume *v = local.status.volume; \
 	     v < local.status.volume + local.status.volumes; v++)
 #define for_each_led_volume(v) \
 	for_each_volume (v)    \
-		if (v->role == RF_ROLE_ACTIVE && !control_is_pool(&local.status, v))
+		if (v->role == RF_ROLE_ACTIVE && !v->is_pool)
 
-static const struct rf_config_volume *get_volume_config(const struct rf_ctl_volume *v)
+static const struct rf_config_volume *get_volume_config(const struct status_volume *v)
 {
 	return &local.config->volume[rf_config_find_volume(local.config, v->name)];
 }
@@ -76,7 +76,7 @@ static void add_service_start(const struct service *s, void *ctx)
 }
 
 /* Checks that a hang of this leader would cut off no program, and would cause a failover. */
-static int check_may_hang(const struct rf_ctl_volume *v)
+static int check_may_hang(const struct status_volume *v)
 {
 	const struct control_status *s = &local.status;
 	struct unit_state daemon = {.name = "ringfenced.service"};
@@ -99,15 +99,15 @@ static int check_may_hang(const struct rf_ctl_volume *v)
 			"The watchdog could reset this host while ringfenced hangs. Disable it "
 			"in ringfence.conf for the test, and restart ringfenced.");
 	for_each_volume (pool)
-		if (status_get_value(s, pool, "locks")->number)
+		if (status_find_value(pool->object, "locks")->number)
 			return fail(RF_EXIT_UNSAFE,
 				    "This host could lose its locks in pool %s while "
 				    "ringfenced hangs. Release them first.",
 				    pool->name);
-	if (!status_get_value(s, v, "standby")->is_known &&
-	    strcmp(status_get_value(s, v, "protection_cause")->text, "unenforced"))
+	if (!status_find_value(v->object, "standby")->is_known &&
+	    strcmp(status_find_value(v->object, "protection_cause")->text, "unenforced"))
 		return fail(RF_EXIT_AGAIN, "Volume %s is not protected: %s", v->name,
-			    status_get_value(s, v, "protection_text")->text);
+			    status_find_value(v->object, "protection_text")->text);
 	return 0;
 }
 
@@ -122,7 +122,7 @@ static int run_plan_step(struct json_object *doc)
 	out_text(doc, "release", local.status.daemon.release);
 	out_text(doc, "kernel", uname(&system) ? NULL : system.release);
 	for_each_volume (v) {
-		const struct rf_ctl_area *area = &local.status.area[v->area];
+		const struct status_area *area = &local.status.area[v->area];
 		const struct rf_timing timing = timing_from_area_row(area);
 		struct outage_inputs in = {.timing = &timing,
 					   .disk_us = area->write_us,
@@ -134,7 +134,7 @@ static int run_plan_step(struct json_object *doc)
 				RF_EXIT_CONFIG,
 				"Volume %s is no longer in ringfence.conf. Restart ringfenced.",
 				v->name);
-		if (control_is_pool(&local.status, v))
+		if (v->is_pool)
 			continue;
 		in.fence_wait_ms = failover_describe_devices(
 			devices, local.config, get_volume_config(v), timing.grace_ms);
@@ -168,7 +168,7 @@ static void send_keep_alive(void)
 }
 
 /* Waits on the quorum disks for the next active leader, and appends its phases to `rows`. */
-static int await_takeover(struct json_object *rows, const struct rf_ctl_volume *v,
+static int await_takeover(struct json_object *rows, const struct status_volume *v,
 			  long long until_ms)
 {
 	struct json_object *row;
@@ -195,7 +195,7 @@ static int await_takeover(struct json_object *rows, const struct rf_ctl_volume *
 	return 0;
 }
 
-static int check_volume_fenced(struct json_object *paths, const struct rf_ctl_volume *v)
+static int check_volume_fenced(struct json_object *paths, const struct status_volume *v)
 {
 	const struct rf_config_volume *c = get_volume_config(v);
 	int rc = 0;
@@ -255,7 +255,7 @@ static int control_leader_target(const char *verb, const char *volume)
 		      : 0;
 }
 
-static int write_volume_back(const struct rf_ctl_volume *v, struct progress *progress)
+static int write_volume_back(const struct status_volume *v, struct progress *progress)
 {
 	const struct rf_config_volume *c = get_volume_config(v);
 	struct rf_writeback w = {.volume = v->name,
@@ -393,7 +393,7 @@ static int run_recover_step(void)
 	int rc = await_leader_target_stops();
 
 	for_each_led_volume (v) {
-		struct rf_ctl_volume now = *v;
+		struct status_volume now = *v;
 
 		while ((control_get_volume_quiet(v->name, &now) ||
 			now.role == RF_ROLE_ACTIVE) &&
@@ -436,7 +436,7 @@ static int run_abstain_step(void)
 
 	for (unsigned idle_s = 0; !rc && idle_s < ABSTAIN_S; idle_s++) {
 		for_each_volume (v)
-			if (!strcmp(status_get_value(&local.status, v, "service_state")->text,
+			if (!strcmp(status_find_value(v->object, "service_state")->text,
 				    "moving"))
 				idle_s = 0;
 		tool_sleep_ms(1000);

@@ -243,7 +243,7 @@ static int move_volume_home(const char *volume, const struct host *home)
 	const uint32_t node = home->node;
 	struct handover_check check = {.node = node};
 	char script[256];
-	struct rf_ctl_volume v;
+	struct status_volume v;
 	int rc;
 
 	while (!(rc = service_await_leader(volume, rf_boot_ms() + REJOIN_MS, &v)) &&

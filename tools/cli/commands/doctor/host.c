@@ -317,7 +317,7 @@ static void check_kernel_features(void)
 			      "%s", text);
 }
 
-static void check_daemon_scheduling(const struct rf_ctl_daemon *r, uint32_t heartbeat_ms)
+static void check_daemon_scheduling(const struct status_daemon *r, uint32_t heartbeat_ms)
 {
 	doctor_report(r->memory_locked ? DOCTOR_PASS : DOCTOR_WARN, "memory", NULL,
 		      "Raise LimitMEMLOCK in ringfenced.service.", "%s",

@@ -207,7 +207,7 @@ static int check_host_key_file(const struct key_host *h, const struct rf_key *ac
 }
 
 static int check_server_accepts_key(const struct control_status *s,
-				    const struct rf_ctl_volume *row, const struct rf_keys *keys)
+				    const struct status_volume *row, const struct rf_keys *keys)
 {
 	static struct rf_fence_args a;
 	static struct rf_config on_stdin;

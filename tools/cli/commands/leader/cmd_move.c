@@ -47,7 +47,7 @@ struct move_host {
 
 struct move_plan {
 	const char *name; /* Names the service or volume as the user gave it. */
-	struct rf_ctl_volume volume;
+	struct status_volume volume;
 	struct move_host from, to;
 	enum { STOP_UNKNOWN, STOP_CLEAN, STOP_UNCLEAN } stop_result;
 	bool is_verified; /* The command has seen the services run. */
@@ -67,7 +67,7 @@ static int find_moved_volume(const struct control_status *s, struct move_plan *p
 		if (!strcmp(s->volume[i].name, p->name) ||
 		    (!p->volume.name[0] && !strcmp(s->volume[i].name, volume)))
 			p->volume = s->volume[i];
-	if (p->volume.name[0] && control_is_pool(s, &p->volume))
+	if (p->volume.name[0] && p->volume.is_pool)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "%s is a pool, which cannot be moved because all of its hosts use "
 			    "it. Release a lock to let another host acquire it.",
@@ -85,7 +85,7 @@ static struct move_host describe_move_host(const struct control_status *s, uint3
 {
 	struct move_host host = {"", node, node == s->area[area].node};
 
-	for (const struct rf_ctl_node *n = s->node; n < s->node + s->nodes; n++)
+	for (const struct status_node *n = s->node; n < s->node + s->nodes; n++)
 		if (n->area == area && n->node == node)
 			snprintf(host.name, sizeof(host.name), "%s", n->host);
 	if (node <= move_config.hosts && *move_config.host[node - 1])
@@ -196,7 +196,7 @@ static int request_stop(struct move_plan *p)
 static int await_next_leader(const struct move_plan *p)
 {
 	struct progress progress = progress_begin(0);
-	struct rf_ctl_volume row;
+	struct status_volume row;
 	int rc;
 
 	for (; !(rc = control_get_volume(p->volume.name, &row)); tool_sleep_ms(POLL_MS)) {
@@ -226,8 +226,8 @@ static int await_next_leader(const struct move_plan *p)
 static int judge_remote_start(struct move_plan *p, const struct control_status *s,
 			      long long *settling_ms)
 {
-	const struct rf_ctl_volume *v = control_find_volume(s, p->volume.name);
-	const char *state = v ? status_get_value(s, v, "service_state")->text : "";
+	const struct status_volume *v = control_find_volume(s, p->volume.name);
+	const char *state = v ? status_find_value(v->object, "service_state")->text : "";
 
 	if (v && v->has_leader && v->owner != p->to.node)
 		return fail(
@@ -245,7 +245,7 @@ static int judge_remote_start(struct move_plan *p, const struct control_status *
 	return strcmp(state, "down")
 		       ? 0
 		       : fail(RF_EXIT_NO, "%s did not start on %s. %s", p->name, p->to.name,
-			      status_get_value(s, v, "protection_text")->text);
+			      status_find_value(v->object, "protection_text")->text);
 }
 
 static int await_start(struct move_plan *p)

@@ -33,7 +33,7 @@ static const struct out_col cols[] = {
 };
 
 /* A volume stays if its only alternative is a node that the daemon accepts as a last resort. */
-static bool is_ready_node(const struct rf_ctl_node *n, const struct rf_ctl_volume *v)
+static bool is_ready_node(const struct status_node *n, const struct status_volume *v)
 {
 	struct handover_check check = {.node = n->node};
 
@@ -46,12 +46,12 @@ static bool is_ready_node(const struct rf_ctl_node *n, const struct rf_ctl_volum
  * new leader of each volume, or 0 if the volume does not move.
  */
 static unsigned count_led_volumes(const struct control_status *s, const uint32_t *planned,
-				  const struct rf_ctl_node *n)
+				  const struct status_node *n)
 {
 	unsigned count = 0;
 
 	for (unsigned i = 0; i < s->volumes; i++) {
-		const struct rf_ctl_volume *v = &s->volume[i];
+		const struct status_volume *v = &s->volume[i];
 		uint32_t owner = planned[i] ? planned[i] : v->has_leader ? v->owner : 0;
 
 		count += v->area == n->area && owner == n->node;
@@ -63,15 +63,15 @@ static unsigned count_led_volumes(const struct control_status *s, const uint32_t
  * Returns the node that should take over a volume that this host leads, or NULL if the volume
  * should stay on this host.
  */
-static const struct rf_ctl_node *choose_rebalance_target(const struct control_status *s,
+static const struct status_node *choose_rebalance_target(const struct control_status *s,
 							 const uint32_t *planned,
-							 const struct rf_ctl_volume *v)
+							 const struct status_volume *v)
 {
-	const struct rf_ctl_node *self = NULL, *best = NULL;
+	const struct status_node *self = NULL, *best = NULL;
 	unsigned least = 0, size = 0;
 
 	for (unsigned i = 0; i < s->nodes; i++) {
-		const struct rf_ctl_node *n = &s->node[i];
+		const struct status_node *n = &s->node[i];
 		unsigned count;
 
 		if (n->area != v->area)
@@ -99,7 +99,7 @@ static const struct rf_ctl_node *choose_rebalance_target(const struct control_st
 		       : NULL;
 }
 
-static int request_handover(const struct rf_ctl_volume *v, uint32_t node)
+static int request_handover(const struct status_volume *v, uint32_t node)
 {
 	struct rf_ctl_request request;
 	int rc = control_init_request(&request, RF_CTL_HANDOVER, v->name);
@@ -109,8 +109,8 @@ static int request_handover(const struct rf_ctl_volume *v, uint32_t node)
 	return rc ? rc : control_query(&request, NULL, NULL);
 }
 
-static void add_move_row(struct json_object *moves, const struct rf_ctl_volume *v,
-			 const struct rf_ctl_node *to, bool moved)
+static void add_move_row(struct json_object *moves, const struct status_volume *v,
+			 const struct status_node *to, bool moved)
 {
 	struct json_object *row = out_row(moves);
 
@@ -132,9 +132,9 @@ static int rebalance_volumes(struct control_status *s, uint32_t *planned,
 	int worst = 0, rc;
 
 	for (unsigned i = 0; i < volumes && i < s->volumes; i++) {
-		const struct rf_ctl_volume *v = &s->volume[i];
-		const struct rf_ctl_node *to =
-			v->role == RF_ROLE_ACTIVE && !planned[i] && !control_is_pool(s, v)
+		const struct status_volume *v = &s->volume[i];
+		const struct status_node *to =
+			v->role == RF_ROLE_ACTIVE && !planned[i] && !v->is_pool
 				? choose_rebalance_target(s, planned, v)
 				: NULL;
 

@@ -69,7 +69,7 @@ static int resolve_handover_target(const char *volume, uint32_t *node)
 {
 	struct control_status s;
 	uint64_t id;
-	const struct rf_ctl_volume *row;
+	const struct status_volume *row;
 	int rc;
 
 	if (parse_u64(target, 10, &id)) {

@@ -477,7 +477,7 @@ static int start_service_target(void)
 /* Creates the filesystems and starts the service if this host leads. Returns an exit code. */
 static int activate_on_leader(void)
 {
-	struct rf_ctl_volume row;
+	struct status_volume row;
 	int rc = control_get_volume(wanted.volume, &row);
 
 	/*
@@ -533,7 +533,7 @@ static int prepare_copy(void)
 {
 	bool is_added[SERVICE_FILES_MAX] = {false};
 	char unit[UNIT_NAME_BYTES];
-	struct rf_ctl_volume row;
+	struct status_volume row;
 	int rc = service_await_leader(spec.volume, rf_boot_ms() + LEADER_TIMEOUT_MS, &row);
 
 	if (!rc && row.role != RF_ROLE_ACTIVE)
@@ -644,7 +644,7 @@ static int setup_this_host(void)
 
 static int run_setup_service(int argc, char **argv)
 {
-	struct rf_ctl_volume row = {0};
+	struct status_volume row = {0};
 	int rc = load_named_service(argc, argv);
 
 	if (!rc && !removing)

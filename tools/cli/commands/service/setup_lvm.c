@@ -20,7 +20,7 @@ static int run_lvm_helper(const struct lvm_request *r, const struct rf_config *c
 						r->is_plan ? "plan" : "apply", r->vg};
 	const struct host_command command = {.argv = argv, .timeout_ms = HOST_STEP_MS};
 	struct host_output output;
-	struct rf_ctl_volume lease;
+	struct status_volume lease;
 	int rc = control_get_volume(pool->name, &lease);
 
 	if (rc)

@@ -14,7 +14,7 @@
  * if it has not joined the cluster or cannot read the volume's claim records on the quorum
  * disks.
  */
-static int leader_exit_code(const struct rf_ctl_volume *v)
+static int leader_exit_code(const struct status_volume *v)
 {
 	if (v->has_leader)
 		return RF_EXIT_YES;
@@ -29,7 +29,7 @@ static void print_volume_json(const struct control_status *s)
 	out_print(doc);
 }
 
-static void print_leader(const char *name, const struct rf_ctl_volume *v)
+static void print_leader(const char *name, const struct status_volume *v)
 {
 	if (v->has_leader)
 		printf("node %u (%s) epoch %llu\n", v->owner,
@@ -50,7 +50,7 @@ static int run_leader(int argc, char **argv)
 	int rc = control_volume_status(argv[0], &s);
 
 	(void)argc;
-	if (!rc && control_is_pool(&s, s.volume))
+	if (!rc && s.volume->is_pool)
 		rc = fail(RF_EXIT_BAD_VALUE,
 			  "%s is a pool, which has no leader. Run `ringfence status` to see "
 			  "its hosts, or `ringfence locks` to see its locks.",

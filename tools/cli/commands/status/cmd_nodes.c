@@ -27,7 +27,7 @@ static const struct out_col cols[] = {
 	{"HEALTH", "health", 0, 0},
 };
 
-static bool should_list_node(const struct rf_ctl_node *n)
+static bool should_list_node(const struct status_node *n)
 {
 	return show_all || n->net_age_ms >= 0 || n->disk_age_ms >= 0 ||
 	       (n->state && n->state != RF_SLOT_FREE);
@@ -64,7 +64,7 @@ static void merge_problem_into_row(struct json_object *o, const char *problem, b
 }
 
 static void add_node_row(struct json_object *list, const struct control_status *s,
-			 const struct rf_ctl_node *n)
+			 const struct status_node *n)
 {
 	struct json_object *o = out_row(list);
 	const char *problem;

@@ -71,10 +71,10 @@ static const struct out_col pool_host_cols[] = {
 };
 
 static void add_pool_host_rows(struct json_object *rows, const struct control_status *s,
-			       const struct rf_ctl_volume *pool)
+			       const struct status_volume *pool)
 {
 	for (unsigned i = 0; i < s->nodes; i++) {
-		const struct rf_ctl_node *n = &s->node[i];
+		const struct status_node *n = &s->node[i];
 		struct json_object *row;
 
 		if (n->area != pool->area || !n->incarnation)
@@ -102,8 +102,8 @@ static void print_volume_tables(const struct control_status *s)
 	struct json_object *pools = out_array(doc, "pools"), *hosts = out_array(doc, "hosts");
 
 	for (unsigned i = 0; i < s->volumes; i++) {
-		const struct rf_ctl_volume *v = &s->volume[i];
-		bool is_pool = control_is_pool(s, v);
+		const struct status_volume *v = &s->volume[i];
+		bool is_pool = v->is_pool;
 		struct json_object *row = out_row(is_pool ? pools : volumes);
 
 		json_volume(row, s, v);
@@ -118,15 +118,15 @@ static void print_volume_tables(const struct control_status *s)
 	json_object_put(doc);
 }
 
-static void print_wait_reason(const struct control_status *s, const struct rf_ctl_volume *v)
+static void print_wait_reason(const struct status_volume *v)
 {
-	if (!control_is_pool(s, v))
+	if (!v->is_pool)
 		printf("%s: no leader: %s\n", v->name, v->waiting);
 	else if (!strstr(v->trouble, v->waiting))
 		printf("%s: not active in the pool: %s\n", v->name, v->waiting);
 }
 
-static void print_watchdog_notes(const struct rf_ctl_daemon *d)
+static void print_watchdog_notes(const struct status_daemon *d)
 {
 	if (d->watchdog == RF_CTL_WATCHDOG_NONE)
 		printf("watchdog: none: %s\n", d->watchdog_text);
@@ -139,7 +139,7 @@ static void print_watchdog_notes(const struct rf_ctl_daemon *d)
 		printf("reset by watchdog: %s\n", d->watchdog_last);
 }
 
-static void print_paused_note(const struct rf_ctl_daemon *d)
+static void print_paused_note(const struct status_daemon *d)
 {
 	struct json_object *at = json_object_new_int64((int64_t)(d->paused_unix_ns / 1000000));
 	char text[32];
@@ -155,7 +155,7 @@ static void print_paused_note(const struct rf_ctl_daemon *d)
  * is omitted because it is printed on a separate line. The limitations are omitted if the fence
  * itself has failed.
  */
-static void print_fence_notes(const struct rf_ctl_volume *v)
+static void print_fence_notes(const struct status_volume *v)
 {
 	bool fails = !strcmp(v->trouble_cause, rf_fault_types[RF_FAULT_FENCE].cause);
 
@@ -207,7 +207,7 @@ static void print_status_notes(const struct control_status *s)
 	}
 	for (i = 0; i < s->volumes; i++)
 		if (s->volume[i].waiting[0])
-			print_wait_reason(s, &s->volume[i]);
+			print_wait_reason(&s->volume[i]);
 	for (i = 0; i < s->volumes; i++)
 		print_fence_notes(&s->volume[i]);
 	/* A message about a whole disk already starts with the device name. */
@@ -260,11 +260,11 @@ static bool all_volumes_have_leader(const struct control_status *s)
 
 static void add_standby_reports(struct control_status *s, const struct service_report *service)
 {
-	const struct rf_ctl_volume *v = control_find_volume(s, service->volume);
+	const struct status_volume *v = control_find_volume(s, service->volume);
 	char path[sizeof(RF_LAST_RUN_PATH) + RF_NAME_BYTES + 8];
 	struct stat st;
 
-	for (const struct rf_ctl_node *n = s->node; v && n < s->node + s->nodes; n++) {
+	for (const struct status_node *n = s->node; v && n < s->node + s->nodes; n++) {
 		if (n->area != v->area || n->node == v->owner || n->state != RF_SLOT_JOINED ||
 		    n->is_silent)
 			continue;

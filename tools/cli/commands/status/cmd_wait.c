@@ -99,7 +99,7 @@ static int poll_until_condition(int fd, const char *volume, long long until)
 {
 	struct rf_ctl_lease v;
 	union rf_ctl_packet p;
-	struct rf_ctl_volume status = {0}; /* Only the messages depend on it. */
+	struct status_volume status = {0}; /* Only the messages depend on it. */
 	bool reported = false;
 	int rc;
 

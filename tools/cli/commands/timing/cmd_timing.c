@@ -194,14 +194,14 @@ static int read_timing_from_disks(int argc, char **argv, struct timing_report *s
  * Returns true if the daemon's slowest disk operation was an outage or a path failover, and not
  * the latency of a slow disk. An operation that outlasts the lease is always an outage.
  */
-static bool was_storage_stall(const struct rf_ctl_area *a)
+static bool was_storage_stall(const struct status_area *a)
 {
 	uint32_t ms = a->worst_us / 1000;
 
 	return ms > a->lease_ms || (ms > a->suspect_ms && !(a->health & RF_CTL_HEALTH_MISFIT));
 }
 
-static void read_timing_from_area_row(const struct rf_ctl_area *a, struct timing_report *s)
+static void read_timing_from_area_row(const struct status_area *a, struct timing_report *s)
 {
 	memset(s, 0, sizeof(*s));
 	s->timing = timing_from_area_row(a);

@@ -49,7 +49,7 @@ struct tuning {
 	struct derived_timing derived;
 };
 
-static void take_area_timing(struct tuning *p, const struct rf_ctl_area *a)
+static void take_area_timing(struct tuning *p, const struct status_area *a)
 {
 	p->current = timing_from_area_row(a);
 	p->is_san = site_inspect_area(&p->site, a->cluster, 0);

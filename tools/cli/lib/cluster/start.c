@@ -113,7 +113,7 @@ int install_start_daemon(const struct rf_config *config)
 	return change_daemon_unit("start");
 }
 
-static bool is_pool_row(const struct rf_config *c, const struct rf_ctl_volume *v)
+static bool is_pool_row(const struct rf_config *c, const struct status_volume *v)
 {
 	uint32_t i = rf_config_find_volume(c, v->name);
 
@@ -122,7 +122,7 @@ static bool is_pool_row(const struct rf_config *c, const struct rf_ctl_volume *v
 
 /* Returns why this host is neither the leader nor a standby of a volume, or NULL if it is. */
 static const char *explain_not_ready(const struct control_status *s,
-				     const struct rf_ctl_volume *v, const struct rf_config *c)
+				     const struct status_volume *v, const struct rf_config *c)
 {
 	if (v->role == RF_ROLE_ACTIVE)
 		return NULL;
@@ -145,7 +145,7 @@ static void report_ready_volumes(const struct control_status *s, const struct rf
 {
 	bool is_leader = false, has_volume = false;
 
-	for (const struct rf_ctl_volume *v = s->volume; v < s->volume + s->volumes; v++) {
+	for (const struct status_volume *v = s->volume; v < s->volume + s->volumes; v++) {
 		if (is_pool_row(c, v)) {
 			install_print("%s is a member of the pool %s.", hosts_local()->name,
 				      v->name);

@@ -13,7 +13,7 @@
 /* The limit applies if the cause persists, for example because another service is stopped. */
 #define VERDICT_TIMEOUT_MS 5000
 
-int service_await_leader(const char *volume, long long until_ms, struct rf_ctl_volume *row)
+int service_await_leader(const char *volume, long long until_ms, struct status_volume *row)
 {
 	struct progress progress = progress_begin(0);
 	int rc;
@@ -49,7 +49,7 @@ int service_await_running(const struct service *s, long long until_ms)
 	enum rf_service_state previous = RF_SERVICE_UNKNOWN;
 	struct progress progress = progress_begin(0);
 	char text[RF_SERVICE_TEXT_BYTES] = "";
-	struct rf_ctl_volume row;
+	struct status_volume row;
 	int rc;
 
 	while (!(rc = control_get_volume(s->volume, &row))) {
@@ -95,7 +95,7 @@ static void await_volume_service(const struct service *s, void *ctx)
 int service_await_volume(const char *volume, uint32_t timeout_ms)
 {
 	struct service_wait w = {volume, rf_boot_ms() + timeout_ms, 0};
-	struct rf_ctl_volume row;
+	struct status_volume row;
 
 	w.rc = service_await_leader(volume, w.until_ms, &row);
 	if (!w.rc && row.role != RF_ROLE_ACTIVE)

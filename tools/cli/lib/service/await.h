@@ -11,7 +11,7 @@
 
 /* Waits until another host leads the volume or this host is its active leader. Returns an exit
  * code. */
-int service_await_leader(const char *volume, long long until_ms, struct rf_ctl_volume *row);
+int service_await_leader(const char *volume, long long until_ms, struct status_volume *row);
 /* Waits until all units of a service are active on this leader. Returns an exit code. */
 int service_await_running(const struct service *s, long long until_ms);
 /* Waits until this host leads the volume and all its services run. Returns an exit code. */

@@ -31,13 +31,6 @@ struct object_source {
 	bool omits_lists;
 };
 
-const struct rf_status_value *status_get_value(const struct control_status *s,
-					       const struct rf_ctl_volume *v, const char *key)
-{
-	(void)s;
-	return status_find_value(v->object, key);
-}
-
 static void add_table_keys(struct json_object *o, const struct object_source *source);
 
 /* Add the keys of the daemon's only object of a kind. */
@@ -159,7 +152,7 @@ struct json_object *json_status(const struct control_status *s)
 }
 
 void json_volume(struct json_object *o, const struct control_status *s,
-		 const struct rf_ctl_volume *v)
+		 const struct status_volume *v)
 {
 	add_table_keys(o, &(struct object_source){.object = RF_STATUS_VOLUMES,
 						  .sent = v->object,
@@ -168,7 +161,7 @@ void json_volume(struct json_object *o, const struct control_status *s,
 }
 
 void json_node(struct json_object *o, const struct control_status *s,
-	       const struct rf_ctl_node *n)
+	       const struct status_node *n)
 {
 	add_table_keys(o, &(struct object_source){
 				  .object = RF_STATUS_NODES, .sent = n->object, .status = s});
@@ -179,7 +172,7 @@ void json_event(struct json_object *o, const struct rf_ctl_event *e)
 	add_table_keys(o, &(struct object_source){.object = RF_STATUS_EVENT, .row = e});
 }
 
-struct rf_timing timing_from_area_row(const struct rf_ctl_area *a)
+struct rf_timing timing_from_area_row(const struct status_area *a)
 {
 	return (struct rf_timing){.heartbeat_ms = a->heartbeat_ms,
 				  .suspect_ms = a->suspect_ms,
@@ -192,12 +185,10 @@ struct rf_timing timing_from_area_row(const struct rf_ctl_area *a)
 				  .epsilon_ppm = a->epsilon_ppm};
 }
 
-void format_key_sender(char text[KEY_SENDER_BYTES], const struct control_status *s,
-		       const struct rf_ctl_key *k)
+void format_key_sender(char text[KEY_SENDER_BYTES], const struct status_key *k)
 {
 	const char *host = k->host;
 
-	(void)s;
 	snprintf(text, KEY_SENDER_BYTES, "node %u%s%s%s at %s", k->node, host[0] ? " (" : "",
 		 host, host[0] ? ")" : "", k->from);
 }
@@ -205,11 +196,11 @@ void format_key_sender(char text[KEY_SENDER_BYTES], const struct control_status 
 void print_key_notes(const struct control_status *s)
 {
 	for (unsigned i = 0; i < s->keys; i++) {
-		const struct rf_ctl_key *k = &s->key[i];
+		const struct status_key *k = &s->key[i];
 		char sender[KEY_SENDER_BYTES];
 
 		if (k->node) {
-			format_key_sender(sender, s, k);
+			format_key_sender(sender, k);
 			printf("%s: datagrams refused because of a key mismatch: %s\n", sender,
 			       k->text);
 		} else {
