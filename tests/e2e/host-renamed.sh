@@ -13,7 +13,8 @@ boot_as() {
 	line=$(lab_count_log_lines 2)
 	# shellcheck disable=SC2016 # The inner shell expands the arguments.
 	ip netns exec "$LAB_TAG-n2" unshare --mount --uts sh -c \
-		'mount --bind "$1/var" /var/lib && mount -t tmpfs none /run && echo "$3" >/proc/sys/kernel/hostname &&
+		'mount --bind "$1/var" /var/lib && mount -t tmpfs none /run && mount -t tmpfs none /sys/block &&
+		echo "$3" >/proc/sys/kernel/hostname &&
 		exec "$2/ringfenced" --config "$1/node2.conf"' sh "$LAB" "$LAB_BIN" "$1" >>"$LAB/node2.log" 2>&1 &
 	LAB_DAEMON[2]=$!
 	LAB_PIDS+=($!)

@@ -60,8 +60,8 @@ client_expect a "set data $EXCLUSIVE $BUFFERED"
 "${put[@]}" "${lun[1]}" downgraded
 client_expect a "set data $SHARED"
 expect_value 2 "${lun[2]}" downgraded
+lab_path_fail 1 write # This comes first, because a sync(2) of any program could write the page.
 "${put[@]}" "${lun[1]}" lost
-lab_path_fail 1 write
 client_expect a "set data 0" EREMOTEIO
 expect_exit 1 tool 2 lock -n pool0 data true
 client_expect a "set data 0"
@@ -71,8 +71,9 @@ lab_path_repair 1
 
 say "The lock of a killed program stays held until its pages are written."
 client_expect a "set data $EXCLUSIVE $((BUFFERED | AWAIT))"
-"${put[@]}" "${lun[1]}" killed
+# A whole page needs no read, so it can be written to the cache after the stall has begun.
 lab_path_stall 1
+printf %-4096s killed | dd of="${lun[1]}" bs=4096 iflag=fullblock conv=notrunc status=none
 client_kill a
 tool 2 lock -w 0.3 pool0 data true && was_free=yes
 lab_path_resume 1

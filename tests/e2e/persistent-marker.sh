@@ -13,7 +13,7 @@ boot_node() {
 	line=$(lab_count_log_lines 1)
 	# shellcheck disable=SC2016 # The inner shell expands the arguments.
 	ip netns exec "$LAB_TAG-n1" unshare -m sh -c \
-		'mount --bind "$1/var" /var/lib && mount -t tmpfs none /run &&
+		'mount --bind "$1/var" /var/lib && mount -t tmpfs none /run && mount -t tmpfs none /sys/block &&
 		exec "$2/ringfenced" --config "$1/node1.conf"' sh "$LAB" "$LAB_BIN" \
 		>>"$LAB/node1.log" 2>&1 &
 	LAB_DAEMON[1]=$!

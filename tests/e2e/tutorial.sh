@@ -39,7 +39,9 @@ done
 
 # The page starts at the top of a built source tree.
 ln -s "$LAB_BUILD" "$LAB/build"
-TMPDIR=$LAB_DISKS env -C "$LAB" ip netns exec "$LAB_TAG-tutorial" bash -e session </dev/null
+# lab_spawn_daemon explains why the daemons must not see /sys/block.
+TMPDIR=$LAB_DISKS env -C "$LAB" ip netns exec "$LAB_TAG-tutorial" \
+	sh -c 'mount -t tmpfs none /sys/block && exec bash -e session' </dev/null
 status=$?
 for step in "${steps[@]}"; do
 	[ ! -e "$LAB/$step.out" ] || { say "--- $step" && cat "$LAB/$step.out"; }

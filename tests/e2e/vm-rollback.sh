@@ -17,6 +17,7 @@ node() {
 	ip netns exec "$LAB_TAG-n1" bash -c '
 		set -e
 		mount --make-rprivate /
+		mount -t tmpfs none /sys/block
 		mount -t tmpfs -o mode=755 dev "$1"
 		cp -a /dev/null /dev/zero /dev/urandom /dev/loop[0-9]* "$1"
 		touch "$1/vmclock0"
