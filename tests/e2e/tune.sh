@@ -60,9 +60,7 @@ grep -q 'slowest disk operation that the daemon has measured' "$LAB/out" && grep
 # The path of node 1 becomes slow: beyond what lease and heartbeat leave to it.
 expect "healthy" [ "$(tool 1 --json status | jq '[.areas[].health | contains("timing-misfit")] | any')" = false ]
 slow() {
-	lab_path_stall 1
-	lab_hold_fault 0.6
-	lab_path_resume 1
+	lab_path_stall_for 1 600
 	wait_until 6 lab_has_logged 1 ' timing-misfit .*measured_ms='
 }
 must 60 "repeated stalls are reported as unfit timings" slow
