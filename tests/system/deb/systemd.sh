@@ -22,9 +22,6 @@ daemon_pid() {
 status_says() {
 	[[ $(property ringfenced.service StatusText) =~ $1 ]]
 }
-leads_not_here() {
-	! leads_here
-}
 restarts() {
 	[ "$(property ringfenced.service NRestarts)" -gt "$1" ]
 }
@@ -214,7 +211,7 @@ handing_over() {
 }
 must 15 "a handover begins" handing_over
 must 10 "what is bound is told to stop" unit_is app.service deactivating
-expect "the gate is shut meanwhile" leads_not_here
+expect "it can still write meanwhile" leads_here
 never 1 "released before what was bound to it had stopped" said_in_journal 'released volume=.* epoch=1 '
 let_go
 must 10 "then node 2 leads" lab_is_leader 2
