@@ -67,15 +67,15 @@ static void count_reply_row(void *arg, const union rf_ctl_packet *p)
 static int read_reply(int fd, uint32_t timeout_ms, rf_ctl_row row, void *arg,
 		      struct rf_ctl_done *done)
 {
-	struct row_counter counter = {row, arg, 0};
-	int rc;
+	for (;;) {
+		struct row_counter counter = {row, arg, 0};
+		const int rc =
+			rf_ctl_read_reply(fd, (long long)timeout_ms + RF_CTL_REPLY_TIMEOUT_MS,
+					  count_reply_row, &counter, done);
 
-	do {
-		counter.rows = 0;
-		rc = rf_ctl_read_reply(fd, (long long)timeout_ms + RF_CTL_REPLY_TIMEOUT_MS,
-				       count_reply_row, &counter, done);
-	} while (rc == -ETIMEDOUT && counter.rows && !timeout_ms);
-	return rc;
+		if (rc != -ETIMEDOUT || !counter.rows || timeout_ms)
+			return rc;
+	}
 }
 
 /*

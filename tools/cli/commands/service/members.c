@@ -189,11 +189,11 @@ int spec_examine_units(struct service_spec *r, struct service *s)
 		rc = add_named_unit(r, r->unit[i]);
 	for (unsigned i = 0; !rc && i < r->members && systemd_is_running(); i++) {
 		struct rf_bus_object o = systemd_open_unit(r->member[i]);
+		const int examined = is_activator_unit(r->member[i])
+					     ? examine_activator_unit(r, i, &o)
+					     : examine_service_unit(r, r->member[i], &o, s);
 
-		rc = is_activator_unit(r->member[i])
-			     ? examine_activator_unit(r, i, &o)
-			     : examine_service_unit(r, r->member[i], &o, s);
-		rc = systemd_close_unit(&o, r->member[i]) ?: rc;
+		rc = systemd_close_unit(&o, r->member[i]) ?: examined;
 	}
 	/* systemd lists dependencies in a random order, which must not change the generated
 	 * files. */
