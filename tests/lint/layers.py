@@ -28,15 +28,15 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/service/stop", "daemon/service daemon/lib/cache"),
 
     # The protocol, and the I/O that it needs
-    ("daemon/core", "lib/format lib/status"),
+    ("daemon/core", "lib/format"),
     ("daemon/io", "lib/format lib/sys"),
     ("daemon/net", "io lib/config"),
-    ("daemon/control", "core lib/sys"),
+    ("daemon/control", "core lib/status lib/sys"),
     # Runs the core. Events reach the directories below through callbacks.
     ("daemon/node", "core net lib/area"),
     # One feature each
-    ("daemon/faults", "node lib/cache"),
-    ("daemon/watchdog", "node"),
+    ("daemon/faults", "node lib/cache lib/status"),
+    ("daemon/watchdog", "node lib/status"),
     ("daemon/hooks", "faults service/stop"),
     ("daemon/storage", "node control"),
     ("daemon/state", "control hooks"),
