@@ -12,6 +12,7 @@ lab_disk lun 8
 lab_path 1 lun
 lun=('' "${LAB_PATH_DEV[1]}")
 unset 'LAB_PATH_DEV[1]'
+lab_exclude_udev "${lun[1]}" # A probe would lock pages of the cache while the path is stalled.
 lab_attach_loop "$LAB_DISKS/lun"
 lun[2]=$LAB_LOOP
 lab_disk parted 8
@@ -71,9 +72,8 @@ lab_path_repair 1
 
 say "The lock of a killed program stays held until its pages are written."
 client_expect a "set data $EXCLUSIVE $((BUFFERED | AWAIT))"
-# A whole page needs no read, so it can be written to the cache after the stall has begun.
+"${put[@]}" "${lun[1]}" killed
 lab_path_stall 1
-printf %-4096s killed | dd of="${lun[1]}" bs=4096 iflag=fullblock conv=notrunc status=none
 client_kill a
 tool 2 lock -w 0.3 pool0 data true && was_free=yes
 lab_path_resume 1

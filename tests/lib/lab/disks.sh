@@ -45,7 +45,7 @@ lab_detach_loop() {
 # lab_exclude_udev DEVICE: wait for a running probe of udev, and prevent further ones until exit. udevd
 # reads a device, and rereads its partition table, after each close by a writer. It skips a disk that is
 # locked with flock(2), and the partitions of that disk (https://systemd.io/BLOCK_DEVICE_LOCKING). The
-# device stays open, so use this only if the test counts I/O or adds partitions.
+# device stays open, so use this only if the test counts I/O, adds partitions or controls the page cache.
 lab_exclude_udev() {
 	local fd
 	exec {fd}<"$1"
