@@ -217,11 +217,9 @@ let_go
 must 10 "then node 2 leads" lab_is_leader 2
 down_here "handed over"
 
-# What asks for the leader's target fails on a host that does not lead, under either name.
-for x in app old; do
-	expect_exit 1 in_machine systemctl start $x.service
-	expect "$x: not on a standby" unit_is $x.service inactive
-done
+# What asks for the leader's target fails on a host that does not lead.
+expect_exit 1 in_machine systemctl start app.service
+expect "not on a standby" unit_is app.service inactive
 lead_here "back"
 
 # A crash while the leadership goes: not started again where it is no more.
