@@ -68,6 +68,9 @@ expect_exit 1 tool 2 lock -n pool0 data true
 client_expect a "set data 0"
 expect_exit 74 tool 1 lock pool0 data "${put[@]}" "${lun[1]}" lost
 expect_output "${lun[1]}: Failed to flush the page cache"
+
+say "A failed writeback is reported even if another program has received the error."
+expect_exit 74 tool 1 lock pool0 data -c "${put[*]} ${lun[1]} lost; ! sync ${lun[1]}"
 lab_path_repair 1
 
 say "The lock of a killed program stays held until its pages are written."

@@ -2,7 +2,9 @@
 /* Implements the sessions and locks of a pool. The API is documented in ringfence/ringfence.h.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
+#include <stdatomic.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +15,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/cache/lun_cache.h"
+#include "daemon/lib/cache/page_cache.h"
 #include "pool.h"
 #include "ringfence/drivers.h"
 #include "ringfence/error.h"
@@ -390,10 +393,27 @@ int ringfence_pool_open(struct ringfence_pool **session, const char *name, const
 	return rc;
 }
 
+/* Watches `path` for write errors, or nothing if it is NULL. Returns the previous error or 0.
+ */
+static int replace_error_watch(struct ringfence_pool *s, size_t index, const char *path)
+{
+	const int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+	const int previous = atomic_exchange(&s->error_watch[index], fd + 1) - 1;
+	int rc;
+
+	if (previous < 0)
+		return 0;
+	rc = rf_page_cache_take_error(previous);
+	close(previous);
+	return rc;
+}
+
 void ringfence_pool_close(struct ringfence_pool *s)
 {
 	if (!s)
 		return;
+	for (size_t i = 0; i < RF_DEVICES_MAX; i++)
+		replace_error_watch(s, i, NULL);
 	ringfence_close(s->lease);
 	pthread_mutex_destroy(&s->mutex);
 	munmap((void *)s->is_lost, sizeof(*s->is_lost));
@@ -451,9 +471,13 @@ static int flush_lun(struct ringfence_pool *s, size_t index, const char *path,
 	if (release) {
 		const bool is_unaffected =
 			mark && !release->inflight_ms && mark == rf_lun_get_stall_mark(path);
+		const int settled = is_unaffected ? 0 : rf_lun_settle(path, *release);
 
-		return is_unaffected ? 0 : rf_lun_settle(path, *release);
+		rc = release->is_buffered ? replace_error_watch(s, index, path) : 0;
+		return settled ?: rc;
 	}
+	if (s->is_buffered && !s->error_watch[index])
+		replace_error_watch(s, index, path);
 	rc = s->is_buffered ? rf_lun_cache_drop(path) : 0;
 	if (!s->has_locked)
 		s->stall_mark[index] = rf_lun_get_stall_mark(path);
@@ -482,6 +506,8 @@ static int flush_luns(struct ringfence_pool *s, const struct rf_lun_release *rel
 				"may be lost. Check the device and its paths.",
 				pool->device[i], rf_error_text(-error));
 	}
+	for (uint32_t i = pool->devices; release && i < RF_DEVICES_MAX; i++)
+		replace_error_watch(s, i, NULL); /* A removed LUN must not stay open. */
 	ringfence_pool_list_free(current, 1);
 	return rc;
 }

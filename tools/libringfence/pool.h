@@ -17,6 +17,11 @@ struct ringfence_pool {
 	_Atomic bool has_locked;
 	/* Holds rf_lun_get_stall_mark() of each LUN from before the session's first lock. */
 	_Atomic uint64_t stall_mark[RF_DEVICES_MAX];
+	/*
+	 * Holds a descriptor of each LUN plus 1, or 0. It was opened before the buffered
+	 * writes, so it reports their errors even if another process has flushed the LUN.
+	 */
+	_Atomic int error_watch[RF_DEVICES_MAX];
 	bool runs_command; /* The holder is a command, which can exit with writes in flight. */
 	bool was_killed;   /* A signal has ended that command. */
 	/* Forked processes share this flag, because only one of them receives an event. */

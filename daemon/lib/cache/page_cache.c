@@ -33,6 +33,13 @@ int rf_page_cache_write_fd(int fd)
 	return sync_file_range(fd, 0, 0, flags) ? -errno : 0;
 }
 
+int rf_page_cache_take_error(int fd)
+{
+	const off_t beyond_end = lseek(fd, 0, SEEK_END);
+
+	return sync_file_range(fd, beyond_end, 1, SYNC_FILE_RANGE_WAIT_BEFORE) ? -errno : 0;
+}
+
 /*
  * This function and the next ignore write errors. A page is clean after a failed write, and the
  * program that dirtied it gets the error from its own fsync(2).

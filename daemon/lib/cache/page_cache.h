@@ -18,6 +18,11 @@ int rf_page_cache_write_back(const char *path);
  * write error that no process has received yet (errseq_sample() in lib/errseq.c).
  */
 int rf_page_cache_write_fd(int fd);
+/*
+ * Return a write error that has occurred since `fd` was opened, even if another process has
+ * received it (file_check_and_advance_wb_err() in mm/filemap.c). This call waits for no write.
+ */
+int rf_page_cache_take_error(int fd);
 
 /*
  * Write back the dirty pages of the block device at `path` and drop its cached pages. Linux
