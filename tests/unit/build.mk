@@ -23,6 +23,7 @@ rf_unit_test = $(eval $(call rf_test,$(subst _,-,$(patsubst test_%.c,%,$(firstwo
 
 $(call rf_unit_test,lib,test_block.c)
 $(B)/tests/block: private LDLIBS += -Wl,--wrap=readdir
+$(call rf_unit_test,lib,test_block_dm.c)
 $(call rf_unit_test,lib,test_claim.c support.c)
 $(call rf_unit_test,lib,test_record_validation.c records.c support.c)
 $(call rf_unit_test,lib,test_crc32c.c support.c)

@@ -9,9 +9,11 @@
  * cookies nor device nodes, for which the library has further unlocked state.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <libdevmapper.h>
 #include <pthread.h>
 #include <sys/sysmacros.h>
+#include <unistd.h>
 
 #include "block.h"
 
@@ -25,23 +27,51 @@ static void discard_log_message(int level, const char *file, int line, int error
 	(void)level, (void)file, (void)line, (void)error, (void)format;
 }
 
-/* Returns 0 or -errno. Call release_library() in both cases. */
-static int acquire_library(void)
+/*
+ * The library checks the kernel's version once, and refuses every later request if that has
+ * failed (dm_check_version()). The check opens the control device and /proc/devices, so it must
+ * not run while the process is short of descriptors. Returns 0 or -errno.
+ */
+static int check_two_fds_free(void)
+{
+	int fd[2];
+
+	if (pipe2(fd, O_CLOEXEC))
+		return -errno;
+	close(fd[0]);
+	close(fd[1]);
+	return 0;
+}
+
+/* Needs `library_lock`. Returns 0 or -errno. */
+static int open_control_device(void)
 {
 	/* After a failed version check, the library fails without setting errno. */
 	static int last_error = EIO;
+	static bool has_checked_version;
+	const int rc = has_checked_version ? 0 : check_two_fds_free();
 	char version[32];
-	int rc = 0;
+
+	if (rc)
+		return rc;
+	has_checked_version = true;
+	errno = 0;
+	if (dm_driver_version(version, sizeof(version)))
+		return 0;
+	if (errno)
+		last_error = errno;
+	return -last_error;
+}
+
+/* Returns 0 or -errno. Call release_library() in both cases. */
+static int acquire_library(void)
+{
+	int rc;
 
 	pthread_mutex_lock(&library_lock);
 	if (!library_users++)
 		dm_log_with_errno_init(discard_log_message);
-	errno = 0;
-	if (!dm_driver_version(version, sizeof(version))) {
-		if (errno)
-			last_error = errno;
-		rc = -last_error;
-	}
+	rc = open_control_device();
 	pthread_mutex_unlock(&library_lock);
 	return rc;
 }
