@@ -109,7 +109,18 @@ expect_file_refused() {
 generated='a release before 0.4.0 has generated these files'
 expect_file_refused /etc/ringfence/steps/address '# address start|stop' "$generated"
 expect_file_refused /etc/systemd/system/ringfence-vol0-device.service 'ExecStart=/etc/ringfence/steps/device gate vol0' "$generated"
-expect_file_refused /etc/systemd/system/app.service 'PartOf=ringfence-leader@db\x2ddata.target' 'these units would keep running'
+escaped='PartOf=ringfence-leader@db\x2ddata.target'
+for file in {/etc,/usr/lib,/usr/local/lib}/systemd/system/app.service /run/systemd/system/app.service.d/leader.conf; do
+	expect_file_refused "$file" "$escaped" 'these units would keep running'
+done
+# `systemctl link` creates such a link.
+say "$escaped" | in_machine install -D /dev/stdin /opt/app.service
+in_machine ln -s /opt/app.service /etc/systemd/system/
+expect_refusal 'these units would keep running' ringfence
+expect_output '^/etc/systemd/system/app.service$'
+# A backup and a comment have no effect, so they remain during the installation below.
+in_machine mv /etc/systemd/system/app.service{,.bak}
+say "; $escaped" | in_machine install -m 644 /dev/stdin /etc/systemd/system/app.service
 
 # ---- nothing is left, although the slot of the crashed host is still joined ----
 
