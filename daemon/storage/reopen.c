@@ -39,6 +39,7 @@ struct reopen_reply {
 	int32_t rc;
 	uint32_t disk;
 	uint64_t offset;
+	uint64_t seq; /* The sequence number of the superblock. */
 	char text[TEXT_BYTES];
 	/*
 	 * True if the daemon should switch to a multipath device. The daemon has one of the
@@ -167,8 +168,23 @@ static void handle_open_request(struct rf_helper_server *server,
 		    !rf_multipath_find_map("/sys", get_device_number(disk.fd), &map);
 	find_single_path(d, area, &f->single_path);
 	if (!f->rc)
-		seen->seq[area][path] = disk.super.seq;
+		seen->seq[area][path] = f->seq = disk.super.seq;
 	server->fd[0] = disk.fd;
+}
+
+/*
+ * A new helper checks the missing disks first. Without the numbers that the daemon has seen, it
+ * would accept a replaced disk.
+ */
+static void inherit_superblock_seqs(struct superblock_seqs *seen)
+{
+	for (uint32_t area = 0; area < seen->daemon->areas; area++) {
+		const struct rf_area *a = &seen->daemon->area_state[area]->area;
+
+		for (uint32_t d = 0; d < a->super.disk_count; d++)
+			if (a->path[d] != RF_AREA_NO_PATH)
+				seen->seq[area][a->path[d]] = a->seq[d];
+	}
 }
 
 static void serve_open_requests(void *daemon, int socket)
@@ -176,6 +192,7 @@ static void serve_open_requests(void *daemon, int socket)
 	struct superblock_seqs seen = {.daemon = daemon};
 	struct reopen_reply reply;
 
+	inherit_superblock_seqs(&seen);
 	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
 						   .ctx = &seen,
 						   .reply = &reply,
@@ -348,6 +365,7 @@ static void on_open_reply(void *ctx, const struct rf_helper_request *q, int fd[R
 		return;
 	}
 	r->error[area][path].rc = 0;
+	p->area.seq[f->disk] = f->seq;
 	if (q->flags & REQUEST_IN_USE && used != UINT32_MAX)
 		rf_heartbeat_progress_on_probe(p->heartbeat, used, rf_loop_clock_ns());
 	if (*fd < 0)

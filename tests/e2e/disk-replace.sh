@@ -79,4 +79,14 @@ replaced() {
 }
 must 90 "it is said what the old disk is" replaced
 must 90 "the old disk is let go of" good 2
+
+# A new helper process or daemon must not use it either, not even until it has checked the others.
+lines=$(lab_count_log_lines 3)
+has_reopened() { lab_has_logged_since 3 "$lines" 'quorum disk 0 reopened'; }
+kill -KILL "$(pgrep -x -P "${LAB_DAEMON[3]}" ringfence-open)" || lab_fail "node 3 has no ringfence-open"
+never 17 "a new helper uses the replaced disk" has_reopened
+lab_stop_node 3
+lab_nodes 3
+must 90 "the new daemon reports the old disk" replaced
+has_reopened && lab_fail "a new daemon has used the replaced disk"
 lab_check
