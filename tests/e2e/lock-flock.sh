@@ -28,7 +28,13 @@ expect "-n does not silence a conflict" test ! -s "$LAB/out"
 expect_exit 1 tool 1 lock pool0 5 -n --verbose -- true
 expect_output 'holds the lock'
 expect_exit 1 tool 1 lock --timeout 0.01 pool0 5 -- true
-expect_exit 1 tool 1 lock pool0 --wait 5 --timeout 0.01 true
+expect_exit 1 tool 1 lock pool0 5 --wait 0.01 -- true
+expect_exit 1 tool 1 lock pool0 5 --wait=0.01 -- true
+expect_exit 0 tool 1 lock pool0 free --wait 60 -- printenv RINGFENCE_LOCK
+expect_output '^free$'
+expect_exit 64 tool 1 lock pool0 --wait 60 touch -- "$LAB/ran"
+expect_output 'timeout or the name of the lock'
+expect "the name of the lock has run as the command" test ! -e "$LAB/ran"
 expect_exit 1 tool 1 lock --wait 0.01 pool0 5 -- true
 expect_exit 124 tool 1 lock pool0 5 --timeout 0.01 -E 124 -- true
 expect_exit 0 tool 1 lock pool0 other -n -- echo -- -q

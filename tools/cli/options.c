@@ -317,18 +317,25 @@ static int check_color_option(void)
 		    tool.color);
 }
 
-/* Replaces the next argument with -w if it is the `--wait TIME` of flock(1). */
-static void respell_flock_wait(int argc, char **argv)
+/*
+ * Replaces the next argument with -w if it is the `--wait TIME` of flock(1). Returns false if
+ * the time could also be the name of the lock, such as the ID of a virtual machine.
+ */
+static bool respell_flock_wait(bool expects_name, int argc, char **argv)
 {
 	const int next = optind ?: 1;
 	uint32_t ms;
 
 	if (next + 1 >= argc)
-		return;
-	if (!strncmp(argv[next], "--wait=", 7))
+		return true;
+	if (!strncmp(argv[next], "--wait=", 7)) {
 		argv[next] = memcpy(argv[next] + 5, "-w", 2);
-	else if (!strcmp(argv[next], "--wait") && parse_ms(argv[next + 1], true, &ms))
+	} else if (!strcmp(argv[next], "--wait") && parse_ms(argv[next + 1], true, &ms)) {
+		if (expects_name)
+			return false;
 		argv[next] = (char *)"-w";
+	}
+	return true;
 }
 
 /*
@@ -343,8 +350,11 @@ static int parse_up_to_program(const struct opt_set *s, int argc, char **argv)
 
 	tool.has_flock_syntax = true;
 	for (; rc < 0; end = optind) {
-		if (!operands && find_option(s, 'w'))
-			respell_flock_wait(argc, argv);
+		if (find_option(s, 'w') && !respell_flock_wait(operands == 1, argc, argv))
+			return fail(RF_EXIT_USAGE,
+				    "--wait %s: This can be a timeout or the name of the lock. "
+				    "Put the option before POOL.",
+				    argv[optind + 1]);
 		c = getopt_long(argc, argv, s->shorts, s->longs, NULL);
 		if (c == -1 || (c == 1 && operands == s->operands_before_program)) {
 			optind -= c == 1;
