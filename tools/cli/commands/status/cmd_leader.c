@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 
+#include "daemon/lib/format/names.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/status/status_json.h"
 #include "tools/common/tool.h"
@@ -44,12 +45,43 @@ static void print_leader(const char *name, const struct status_volume *v)
 		puts("no leader");
 }
 
+/*
+ * Return true if the daemon rejects the request for the status by name. A daemon of release
+ * 0.4.0 does so between the installation of this command and its own restart. The OCF agent and
+ * the scripts of a service would take that error for the end of the leadership, so they get the
+ * role and the epoch from the lease instead.
+ */
+static bool lacks_named_status(const char *volume)
+{
+	struct status_volume v;
+
+	return control_get_volume_quiet(volume, &v) == RF_EXIT_BAD_VALUE;
+}
+
+static void print_lease_json(const struct rf_ctl_lease *lease)
+{
+	struct json_object *doc = out_doc();
+
+	out_text(doc, "volume", lease->name);
+	out_text(doc, "role", rf_role_name(lease->role));
+	out_u64_if(doc, "epoch", lease->epoch || lease->role != RF_ROLE_JOINING, lease->epoch);
+	out_print(doc);
+}
+
 static int run_leader(int argc, char **argv)
 {
+	struct rf_ctl_lease lease = {0};
 	struct control_status s;
-	int rc = control_volume_status(argv[0], &s);
+	int rc = tool.json ? control_get_lease(argv[0], &lease, false) : 0;
 
 	(void)argc;
+	if (rc)
+		return rc;
+	if (lease.has_leader && lacks_named_status(argv[0])) {
+		print_lease_json(&lease);
+		return RF_EXIT_YES;
+	}
+	rc = control_volume_status(argv[0], &s);
 	if (!rc && s.volume->is_pool)
 		rc = fail(RF_EXIT_BAD_VALUE,
 			  "%s is a pool, which has no leader. Run `ringfence status` to see "
@@ -94,10 +126,14 @@ static int run_is_leader(int argc, char **argv)
 	int rc;
 
 	(void)argc;
-	if (tool.json)
-		return print_leadership_json(argv[0]);
 	rc = control_get_lease(argv[0], &lease, false);
-	return rc ?: is_leading(lease.role, lease.lease_left_ms) ? RF_EXIT_YES : RF_EXIT_NO;
+	if (rc)
+		return rc;
+	if (tool.json && !lacks_named_status(argv[0]))
+		return print_leadership_json(argv[0]);
+	if (tool.json)
+		print_lease_json(&lease);
+	return is_leading(lease.role, lease.lease_left_ms) ? RF_EXIT_YES : RF_EXIT_NO;
 }
 
 const struct command_handler cmd_leader = {.run = run_leader};
