@@ -206,12 +206,21 @@ static int fail_unknown_volume(const char *name, bool quiet)
 }
 
 struct lease_reply {
-	const char *name;
+	const char *name; /* Selects the volume. If it is NULL, `area_uuid` does. */
+	const uint8_t *area_uuid;
 	struct rf_ctl_lease *lease;
 	bool is_found;
 	unsigned areas;
 	struct rf_ctl_member area[RF_AREAS_MAX];
 };
+
+static bool is_wanted_lease(const struct lease_reply *reply, const struct rf_ctl_lease *lease)
+{
+	if (reply->name)
+		return !strcmp(lease->name, reply->name);
+	return lease->area < reply->areas &&
+	       !memcmp(reply->area[lease->area].area_uuid, reply->area_uuid, RF_UUID_BYTES);
+}
 
 static void on_lease_row(void *arg, const union rf_ctl_packet *p)
 {
@@ -219,7 +228,7 @@ static void on_lease_row(void *arg, const union rf_ctl_packet *p)
 
 	if (p->h.kind == RF_CTL_ROW_AREA && reply->areas < RF_AREAS_MAX)
 		reply->area[reply->areas++] = p->area;
-	if (p->h.kind == RF_CTL_ROW_VOLUME && !strcmp(p->volume.name, reply->name)) {
+	if (p->h.kind == RF_CTL_ROW_VOLUME && is_wanted_lease(reply, &p->volume)) {
 		*reply->lease = p->volume;
 		reply->is_found = true;
 	}
@@ -245,6 +254,13 @@ int control_get_membership(const char *name, struct rf_ctl_lease *lease,
 		return fail_unknown_volume(name, false);
 	*member = reply.area[lease->area];
 	return 0;
+}
+
+bool control_find_pool_lease(const uint8_t *area_uuid, struct rf_ctl_lease *lease)
+{
+	struct lease_reply reply = {.area_uuid = area_uuid, .lease = lease};
+
+	return !query_rows(RF_CTL_CLUSTER, "", on_lease_row, &reply, false) && reply.is_found;
 }
 
 static void on_status_row(void *status, const union rf_ctl_packet *p)

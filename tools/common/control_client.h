@@ -73,6 +73,11 @@ int control_get_lease(const char *name, struct rf_ctl_lease *lease, bool quiet);
 /* Also gets this node's identity in the volume's area. Returns an exit code. */
 int control_get_membership(const char *name, struct rf_ctl_lease *lease,
 			   struct rf_ctl_member *member);
+/*
+ * Gets this host's lease in the pool of a quorum area. Returns false if the daemon has no such
+ * pool, or after it has printed why the query failed.
+ */
+bool control_find_pool_lease(const uint8_t *area_uuid, struct rf_ctl_lease *lease);
 
 /*
  * Prints why this host is not yet the leader of a volume. Prints nothing if this host is the

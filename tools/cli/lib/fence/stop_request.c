@@ -85,17 +85,6 @@ static bool is_already_acknowledged(struct stop_request *s)
 	return false;
 }
 
-/* Finds the pool by its UUID, because another cluster can have a pool of the same name. */
-static const char *find_pool_name(const struct control_status *status,
-				  const struct rf_super *area)
-{
-	for (unsigned i = 0; i < status->volumes; i++)
-		if (!memcmp(status->area[status->volume[i].area].area_uuid,
-			    rf_super_origin(area), RF_UUID_BYTES))
-			return status->volume[i].name;
-	return NULL;
-}
-
 /*
  * Asks the local daemon to evict the node from a pool. The node can rejoin before it reads the
  * stop request, so this is repeated for each new epoch. An error is only printed, because the
@@ -104,8 +93,7 @@ static const char *find_pool_name(const struct control_status *status,
 void stop_request_evict(struct stop_request *s)
 {
 	struct rf_ctl_request request;
-	struct control_status status;
-	const char *pool;
+	struct rf_ctl_lease pool;
 	uint64_t epoch;
 
 	if (!rf_super_is_pool(&s->set.area.super) || s->node_stopped.has_later_incarnation)
@@ -116,17 +104,17 @@ void stop_request_evict(struct stop_request *s)
 	s->eviction_epoch = epoch;
 	s->eviction_retry_ns = s->end_ns + 2 * (s->set.area.super.timing.suspect_ms * RF_MS_NS +
 						s->node_stopped.expiry_ns);
-	pool = control_get_status(&status) ? NULL : find_pool_name(&status, &s->set.area.super);
-	if (!pool) {
+	/* Find the pool by its UUID, because another cluster can have a pool of the same name.
+	 */
+	if (!control_find_pool_lease(rf_super_origin(&s->set.area.super), &pool)) {
 		fail(RF_EXIT_CANNOT_TELL,
 		     "%s: Cannot evict node %u, because this host is not active in the pool. "
 		     "Run the command on a host that is.",
 		     s->set.disk[0].path, s->node);
-	} else if (!control_init_request(&request, RF_CTL_EVICT, pool)) {
+	} else if (!control_init_request(&request, RF_CTL_EVICT, pool.name)) {
 		request.node = s->node;
 		control_query(&request, NULL, NULL);
 	}
-	control_status_free(&status);
 }
 
 /*
