@@ -296,10 +296,10 @@ static uint32_t begin_work_item(struct daemon *d, uint32_t volume,
 	case RF_WORK_ALREADY_BEGUN:
 		return answer(text, RF_EXIT_YES, "begun before");
 	case RF_WORK_ID_IN_USE:
-		return answer(text, RF_EXIT_BAD_VALUE,
-			      "%s: This work item has begun with the text \"%s\". Use another "
-			      "ID, or end the item first.",
-			      w.id, rf_work_find(&b, w.id)->text);
+		return answer(
+			text, RF_EXIT_BAD_VALUE,
+			"%s: It has begun with the text \"%s\". End it, or use another ID.",
+			w.id, rf_work_find(&b, w.id)->text);
 	case RF_WORK_NEW:
 		snprintf(k->reply_text, sizeof(k->reply_text), "begun");
 		break;

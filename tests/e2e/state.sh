@@ -60,6 +60,11 @@ expect_exit 1 tool 1 work end "$LAB_VOLUME" unknown
 [ "$(tool 1 work begin "$LAB_VOLUME" copy:7 'copy of segment 7')" = "begun before" ] || lab_fail "the same text"
 expect_exit 2 tool 1 work begin "$LAB_VOLUME" copy:7 'copy of segment 8'
 expect_output 'has begun with the text "copy of segment 7"'
+longest_id=$(printf %039d 0)
+expect_exit 0 tool 1 work begin "$LAB_VOLUME" "$longest_id" "$(printf %095d 0)"
+expect_exit 2 tool 1 work begin "$LAB_VOLUME" "$longest_id" other
+expect_output 'use another ID\.$'
+expect_exit 0 tool 1 work end "$LAB_VOLUME" "$longest_id"
 pids=()
 for id in a b c d e f; do
 	tool 1 work begin "$LAB_VOLUME" "$id" >/dev/null &
