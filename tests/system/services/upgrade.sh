@@ -65,6 +65,14 @@ build_old deb
 LAB_PLUGIN=$old_plugin db_begin --lease 10s --in-flight 10s --suspect 3s --isolation 6s
 db_client
 
+# ---- the new files are unpacked, but the old daemon still runs and must take over with them ----
+
+expect_exit 0 on "$OTHER" sh -c 'dpkg --unpack /mnt/lab/next/ringfence_*.deb'
+fail_over
+must 90 "the service is protected" on "$OTHER" ringfence status --check
+expect_exit 0 on "$HOST" ringfence resign "$LAB_VOLUME"
+db_commits_on "$OTHER"
+
 # ---- the standby is upgraded ----
 
 await_protection
