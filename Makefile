@@ -191,8 +191,8 @@ include tests/build.mk
 # would add calls into libc.
 $(B)/obj/daemon/core/%.o $(B)/obj/daemon/lib/format/%.o: RF_PURE := -fno-stack-protector -U_FORTIFY_SOURCE
 
-# The sources that use RF_VERSION must be compiled again when VERSION changes in this file.
-$(call rf_objects,$(shell grep -rlw --include='*.c' RF_VERSION daemon fence tools)): Makefile
+# The sources that use RF_VERSION, also through status_keys.def, must be compiled again when VERSION changes.
+$(call rf_objects,$(shell grep -rlwE --include='*.c' 'RF_VERSION|status_keys.def' daemon fence tools)): Makefile
 
 # ---- pattern rules ----
 
