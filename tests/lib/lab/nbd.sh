@@ -32,7 +32,12 @@ lab_mount_nbd() {
 	[ "$1" != -r ] || file=$2
 	command -v nbdfuse >/dev/null && [ -w /dev/fuse ] || lab_skip "needs nbdfuse and /dev/fuse"
 	touch "$file"
-	"${LAB_STORAGE_PRIORITY[@]}" nbdfuse "$@" >>"$LAB/fuse.log" 2>&1 &
+	# nbdfuse 1.14 counts a command only after it has sent it, and aborts if another thread sees the reply
+	# first (wait_for_completion() in fuse/operations.c). Real-time threads on one CPU do not preempt each other.
+	local cpu policy=(chrt --fifo 1)
+	cpu=$(awk '{ print $39 }' /proc/self/stat)
+	"${policy[@]}" true 2>/dev/null || policy=("${LAB_STORAGE_PRIORITY[@]}")
+	"${policy[@]}" taskset --cpu-list "$cpu" nbdfuse "$@" >>"$LAB/fuse.log" 2>&1 &
 	LAB_PIDS+=($!)
 	LAB_MOUNTS+=("$file")
 	must 30 "nbdfuse provides $file" test -s "$file"
