@@ -65,7 +65,7 @@ in_root() {
 # List the files of the machine, except the bookkeeping of dpkg, dkms, systemd and the dynamic loader.
 root_files() {
 	(cd "$MACHINE" && find etc usr lib var opt srv -xdev \( -path var/lib/dpkg -o -path var/cache -o \
-		-path var/log -o -path var/lib/systemd -o -path var/lib/dkms/mok.\* \) -prune -o -print) | sort
+		-path var/log -o -path var/tmp -o -path var/lib/systemd -o -path var/lib/dkms/mok.\* \) -prune -o -print) | sort
 }
 
 # Let only static units start, so that the machine neither runs the services of this system a second
