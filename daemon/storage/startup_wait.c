@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/standard_fds.h"
 #include "daemon/lib/area/blockdev.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/io/helper_client.h"
@@ -127,12 +128,7 @@ static void silent_probe_helper_main(void *daemon, int socket)
 {
 	close(STDOUT_FILENO);
 	close(STDERR_FILENO);
-	/* Occupy the standard descriptors, so that no disk is opened as one of them. */
-	for (int fd = 0; fd < STDERR_FILENO;) {
-		fd = open("/dev/null", O_WRONLY);
-		if (fd < 0)
-			return;
-	}
+	rf_reserve_standard_fds(O_RDWR);
 	serve_probe_requests(daemon, socket);
 }
 

@@ -132,3 +132,10 @@ for key in schema verdict findings severity device record offset_bytes offset_by
 done
 # The device was never written by any of this.
 cmp "$LAB_DISKS/area" "$LAB_DISKS/clean" || lab_fail "verify wrote"
+
+# Without a standard error, the disk must not take its descriptor and receive the refusal.
+fresh
+strace -o "$LAB/opens" -P "$x" -e trace=openat sh -c 'exec "$0" wipe "$1" 2>&- </dev/null' "$LAB_BIN/ringfence" "$x" >/dev/null
+expect "wipe has not opened the disk" grep -q openat "$LAB/opens"
+! grep ' = 2$' "$LAB/opens" || lab_fail "the disk was opened as the standard error"
+cmp "$x" "$LAB_DISKS/clean" || lab_fail "the refusal has changed the disk"

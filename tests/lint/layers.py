@@ -17,7 +17,7 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/lib/cache", ""),
     ("daemon/lib", "daemon/lib/sys"),
     ("daemon/lib/status", ""),
-    ("daemon/lib/log", "format"),
+    ("daemon/lib/log", "format sys"),
     ("daemon/lib/inflight", "sys"),
     ("daemon/lib/array", "sys"),
     ("daemon/lib/config", "daemon/lib sys log array"),

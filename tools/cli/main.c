@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/sys/standard_fds.h"
 #include "commands.h"
 #include "help.h"
 #include "tools/cli/lib/hosts/operation.h"
@@ -93,6 +94,7 @@ int main(int argc, char **argv)
 	bool has_status = false, has_check = false;
 	int rc;
 
+	rf_reserve_standard_fds(O_PATH);
 	if (argc > 1 && !strcmp(argv[1], "--sys"))
 		return system_calls_run(argc - 2, argv + 2);
 	for (int i = 1; i < argc; i++) {

@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/standard_fds.h"
 #include "daemon/lib/format/utf8.h"
 #include "journal.h"
 #include "log.h"
@@ -110,22 +111,12 @@ static int open_default_output(enum log_format *form)
 	return fd >= 0 ? fd : STDERR_FILENO;
 }
 
-/* Opens /dev/null on each closed standard descriptor. Otherwise the next file that the process
- * opens, possibly a disk, would get that number and receive the log. */
-static void reserve_standard_descriptors(void)
-{
-	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
-		/* cppcheck-suppress leakReturnValNotUsed */
-		if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) != fd)
-			return;
-}
-
 int rf_log_open(const char *path, enum rf_log_level level)
 {
 	enum log_format form = FORMAT_TIMESTAMP;
 	int fd;
 
-	reserve_standard_descriptors();
+	rf_reserve_standard_fds(O_RDWR);
 	/* A log that cannot be written must fail with EPIPE or EFBIG, not kill the process. */
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGXFSZ, SIG_IGN);
