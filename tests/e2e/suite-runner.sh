@@ -19,7 +19,8 @@ disks_begin make python3 git
 tree=$LAB/tree
 mkdir -p "$tree/tests"
 printf '%s check\n\tThis suite is a part of the test.\n' 'unit full - full - 1' 'sim quick - full yes 1' \
-	'vm - quick quick - 1' {platform,skips,fails,empty,repeats,lies}' - - - - 1' 'hangs - - - - 0.02' >"$tree/tests/suites"
+	'vm - quick quick - 1' {platform,skips,fails,empty,repeats,lies}' - - - - 1' 'hangs - - - - 0.02' \
+	'starves - - - yes 1' >"$tree/tests/suites"
 sed 's/^  /\t/' >"$tree/Makefile" <<'END'
 unit sim vm platform:
   @echo $@$(QUICK:1=-quick) >>../ran; echo ok $@ >$$RF_RESULTS/any-name; test ! -e ../broken
@@ -33,6 +34,8 @@ repeats:
   @printf 'ok one\nok two (attempt 3)\n' >$$RF_RESULTS/repeats
 lies:
   @printf 'ok one\nnot ok two\n' >$$RF_RESULTS/lies
+starves:
+  @while chrt -p $$$$ | grep -q IDLE; do sleep 0.1; done; echo ok raised >$$RF_RESULTS/starves
 hangs:
   @timeout 600 sh -c 'echo $$$$ >../pid; exec sleep 600'
 END
@@ -42,6 +45,7 @@ expect_exit 0 git -C "$tree" -c user.name=test -c user.email=test@example.com -c
 say "The table selects the suites and their forms."
 run_suites 0 check
 expect_ran "sim-quick unit"
+run_suites 0 unit starves # A background suite gets the normal priority when the others have ended.
 run_suites 0 ci
 expect_ran vm-quick
 run_suites 0 platform
