@@ -16,8 +16,8 @@ lab_conf_more() {
 
 		[health]
 		command = test ! -e $LAB/sick$1 || sleep 1000
-		interval = 1 s
-		timeout = 1 s
+		interval = 4 s
+		timeout = 4 s
 	END
 }
 

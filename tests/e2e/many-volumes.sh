@@ -5,6 +5,7 @@
 # per volume. No log line may be lost, although the log is not read until all volumes have a
 # leader. After a crash, the hook runner must accept the hooks of all volumes at once.
 # Concurrent clients must get complete replies, also beside clients that do not read theirs.
+# alone
 set -u
 
 LAB_NAME=many-volumes

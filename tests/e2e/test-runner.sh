@@ -39,3 +39,10 @@ check_record 0 'ok long/test' 'echo seeds=3'
 expect_output '^seeds=3$'
 check_record 1 'not ok long/test printed no result' 'echo seeds=0'
 check_record 3 'not ok long/test exited with 3' 'echo seeds=3; exit 3'
+
+# A script with the mark runs after all others have ended.
+printf '#!/bin/bash\n# alone\ntest -e %q\n' "$LAB/ended" >"$LAB/heavy.sh"
+printf '#!/bin/bash\nsleep 0.5; touch %q\n' "$LAB/ended" >"$LAB/light.sh"
+chmod +x "$LAB"/{heavy,light}.sh
+RF_SIDE_BY_SIDE=2 expect_exit 0 "$LAB_ROOT/tests/lib/run" inner "$LAB/heavy.sh" "$LAB/light.sh"
+expect_output '^ok inner/heavy'
