@@ -18,8 +18,9 @@ lab_attach_loop "$LAB_DISKS/slow/disk" --direct-io=on
 ln -sf "$LAB_LOOP" "$LAB_DATA"
 lab_start_pool 1 2
 write=(dd if=/dev/zero "of=$LAB_DATA" bs=4k oflag=direct status=none)
-for _ in {1..8}; do
-	"${write[@]}" &
+# A busy machine must not keep all writers from sending their next write.
+for _ in {1..16}; do
+	"${LAB_STORAGE_PRIORITY[@]}" "${write[@]}" &
 	LAB_PIDS+=($!) writers+=($!)
 done
 
