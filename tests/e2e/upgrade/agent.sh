@@ -23,6 +23,8 @@ expect_same_roles() {
 	# The scripts of a service end a leadership only if this query shows its epoch.
 	expect_exit 0 "$LAB_BIN/ringfence" --socket "$(lab_socket "$LAB_LEADER")" --json leader "$LAB_VOLUME"
 	expect "the command shows epoch $epoch" json_true ".epoch == $epoch and .role == \"active\"" "$LAB/out" >/dev/null
+	expect_exit 0 "$LAB_BIN/ringfence" --socket "$(lab_socket "$LAB_LEADER")" leader "$LAB_VOLUME"
+	expect_output "^node $LAB_LEADER .* epoch $epoch\$"
 }
 
 build_old

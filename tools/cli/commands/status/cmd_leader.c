@@ -30,12 +30,16 @@ static void print_volume_json(const struct control_status *s)
 	out_print(doc);
 }
 
+static void print_owner(uint32_t node, const char *host, uint64_t epoch)
+{
+	printf("node %u (%s) epoch %llu\n", node, *host ? host : "host unknown",
+	       (unsigned long long)epoch);
+}
+
 static void print_leader(const char *name, const struct status_volume *v)
 {
 	if (v->has_leader)
-		printf("node %u (%s) epoch %llu\n", v->owner,
-		       v->owner_host[0] ? v->owner_host : "host unknown",
-		       (unsigned long long)v->epoch);
+		print_owner(v->owner, v->owner_host, v->epoch);
 	else if (leader_exit_code(v) == RF_EXIT_CANNOT_TELL)
 		note("%s: Cannot determine the leader because %s.", name,
 		     v->role == RF_ROLE_JOINING ? "this node has not joined yet"
@@ -72,13 +76,16 @@ static int run_leader(int argc, char **argv)
 {
 	struct rf_ctl_lease lease = {0};
 	struct control_status s;
-	int rc = tool.json ? control_get_lease(argv[0], &lease, false) : 0;
+	int rc = lacks_named_status(argv[0]) ? control_get_lease(argv[0], &lease, false) : 0;
 
 	(void)argc;
 	if (rc)
 		return rc;
-	if (lease.has_leader && lacks_named_status(argv[0])) {
-		print_lease_json(&lease);
+	if (lease.has_leader) {
+		if (tool.json)
+			print_lease_json(&lease);
+		else
+			print_owner(lease.owner, lease.owner_host, lease.epoch);
 		return RF_EXIT_YES;
 	}
 	rc = control_volume_status(argv[0], &s);
