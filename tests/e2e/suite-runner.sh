@@ -19,7 +19,7 @@ disks_begin make python3 git
 tree=$LAB/tree
 mkdir -p "$tree/tests"
 printf '%s check\n\tThis suite is a part of the test.\n' 'unit full - full - 1' 'sim quick - full yes 1' \
-	'vm - quick quick - 1' {platform,skips,fails,empty,repeats,lies}' - - - - 1' 'hangs - - - - 0.02' \
+	'vm - quick quick - 1' {platform,skips,fails,empty,repeats,hides-failure}' - - - - 1' 'hangs - - - - 0.02' \
 	'starves - - - yes 1' >"$tree/tests/suites"
 sed 's/^  /\t/' >"$tree/Makefile" <<'END'
 unit sim vm platform:
@@ -32,8 +32,8 @@ empty:
   @: >$$RF_RESULTS/empty
 repeats:
   @printf 'ok one\nok two (attempt 3)\n' >$$RF_RESULTS/repeats
-lies:
-  @printf 'ok one\nnot ok two\n' >$$RF_RESULTS/lies
+hides-failure:
+  @printf 'ok one\nnot ok two\n' >$$RF_RESULTS/hides-failure
 starves:
   @while chrt -p $$$$ | grep -q IDLE; do sleep 0.1; done; echo ok raised >$$RF_RESULTS/starves
 hangs:
@@ -85,7 +85,7 @@ expect_output '^Tests that needed more than one attempt: 1$'
 expect_output '^ok two \(attempt 3\)$'
 
 say "A suite fails without a test, and with a failed test despite its exit status."
-run_suites 1 empty lies unit
+run_suites 1 empty hides-failure unit
 expect_output '^not ok empty ran no test$'
 expect_output '^2 passed, 2 failed, 0 skipped$'
 

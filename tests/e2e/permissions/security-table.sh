@@ -69,7 +69,7 @@ leader_of() {
 
 # name_of KIND: a connection name of the leader of the volume, made with a copy of the key.
 name_of() {
-	wait_until $LAB_HANG_S leader_of "$LAB_VOLUME" || lab_fail "nobody leads $LAB_VOLUME"
+	wait_until $LAB_HANG_S leader_of "$LAB_VOLUME" || lab_fail "$LAB_VOLUME has no leader"
 	gets 0 keeper "$LEADER" nbd-name --key-file "$USERS_DIR/keeper.key" --kind "$1" "$LAB_VOLUME"
 	cat "$LAB/out"
 }

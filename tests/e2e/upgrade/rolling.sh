@@ -41,7 +41,7 @@ has_working_fence() {
 }
 
 tool_of() {
-	[ "$1" = old ] && say "$old_bin/ringfence" || say "$LAB_BIN/ringfence"
+	[ "$1" = old ] && echo "$old_bin/ringfence" || echo "$LAB_BIN/ringfence"
 }
 
 to() {

@@ -72,7 +72,7 @@ grep -q 'all other nodes are fenced' "$LAB/out" || lab_fail "off of the survivor
 expect_exit 0 fence 1 action=status plug=1
 lab_stop_node 2
 lab_node 2
-must 30 "who was restarted is on, though nobody took the order back" fence 1 action=status plug=2
+must 30 "a restarted node is on, although its stop request was not withdrawn" fence 1 action=status plug=2
 must 30 "it is back" fence 2 action=on plug=2
 expect_exit 0 fence 1 action=status plug=2
 
