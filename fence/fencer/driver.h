@@ -73,6 +73,11 @@ struct rf_driver {
 	 */
 	void (*expect)(void *state, const struct rf_fence_request *request);
 	/*
+	 * Record a confirmation of the epoch (RF_FENCE_CONFIRM) without blocking. Drivers with
+	 * RF_FENCE_CAN_CONFIRM must implement this callback.
+	 */
+	void (*confirm)(void *state, const struct rf_fence_request *request);
+	/*
 	 * Execute a request of the daemon and store the outcome in `reply`. On entry, `reply`
 	 * has the result FAILED and the epoch of the request.
 	 */

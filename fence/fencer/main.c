@@ -133,6 +133,11 @@ static void serve_request(const struct rf_driver *d, void *state,
 			d->expect(state, request);
 		return;
 	}
+	if (request->verb == RF_FENCE_CONFIRM) {
+		if (d->confirm)
+			d->confirm(state, request);
+		return;
+	}
 	r.verb = request->verb;
 	r.id = request->id;
 	r.epoch = request->epoch;

@@ -217,6 +217,14 @@ void rf_multi_device_expect(void *state, const struct rf_fence_request *request)
 		all->driver->expect(all->device[i].state, request);
 }
 
+void rf_multi_device_confirm(void *state, const struct rf_fence_request *request)
+{
+	struct multi_device *all = state;
+
+	for (unsigned i = 0; i < all->count; i++)
+		all->driver->confirm(all->device[i].state, request);
+}
+
 void rf_multi_device_stop(void *state)
 {
 	struct multi_device *all = state;

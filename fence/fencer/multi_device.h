@@ -37,6 +37,7 @@ void rf_multi_device_serve(void *state, const struct rf_fence_request *request,
 int rf_multi_device_event_fd(void *state);
 bool rf_multi_device_read_event(void *state, struct rf_fence_reply *reply);
 void rf_multi_device_expect(void *state, const struct rf_fence_request *request);
+void rf_multi_device_confirm(void *state, const struct rf_fence_request *request);
 void rf_multi_device_stop(void *state);
 
 /*

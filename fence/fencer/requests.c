@@ -20,7 +20,7 @@ static struct request_queue {
 static bool is_valid_request(const struct rf_fence_request *r, ssize_t bytes)
 {
 	return bytes == (ssize_t)sizeof(*r) && r->magic == RF_FENCE_MAGIC &&
-	       r->verb >= RF_FENCE_GRANT && r->verb <= RF_FENCE_FLUSH;
+	       r->verb >= RF_FENCE_GRANT && r->verb <= RF_FENCE_CONFIRM;
 }
 
 /*

@@ -7,6 +7,9 @@
  * device without blocking the daemon. It starts with the daemon, so that a failover needs no
  * fork.
  *
+ * One fencer serves all host leases of a pool, and a request names its lease in `volume`. The
+ * only request for the lease of another node is EVICT.
+ *
  * File descriptor 3 of the fencer is a SOCK_SEQPACKET socket. Each packet is one struct
  * rf_fence_request or rf_fence_reply in native byte order. End of file means that the daemon
  * has exited. The fencer then revokes write access where it can, and exits.
@@ -20,6 +23,8 @@
  *  - If it finds a newer epoch, it replies STALE with that epoch and never overwrites it.
  *  - It answers a duplicate request from the current state of the fence, not with a cached
  *    reply.
+ *  - It does not wait for the storage to finish an eviction in a pool. It replies promptly with
+ *    the error EINPROGRESS, and the daemon repeats the request.
  */
 #ifndef RINGFENCE_FENCE_H
 #define RINGFENCE_FENCE_H
@@ -49,7 +54,7 @@ enum rf_fence_verb {
 	RF_FENCE_REVOKE = 2,
 	/*
 	 * Makes the array or the NBD server abort and reject all writes of epochs before
-	 * `epoch`.
+	 * `epoch`. `evidence` states what the quorum disks show about those epochs.
 	 */
 	RF_FENCE_EVICT = 3,
 	/* Checks that the fence still accepts writes of `epoch`. */
@@ -95,7 +100,37 @@ enum rf_fence_verb {
 	 * after it. Another FLUSH request cancels this schedule.
 	 */
 	RF_FENCE_FLUSH = 9,
+	/*
+	 * Reports that a read of the claim region, submitted at or after `read_ns`, has found
+	 * no epoch newer than `epoch`. The daemon sends this at each renewal of a volume's
+	 * lease or of its own host lease. It has no reply, and may be dropped (see
+	 * RF_FENCE_CAN_CONFIRM).
+	 */
+	RF_FENCE_CONFIRM = 10,
 };
+
+/*
+ * The following flags are the evidence of an EVICT request. A flag that is not set means "no".
+ * A fencer without RF_FENCE_CAN_CONFIRM receives only RF_FENCE_QUIET, which has the value that
+ * the fencers of 0.4.0 expect.
+ */
+/* The host of this lease can start no write under an older epoch, even with a new key. */
+#define RF_FENCE_QUIET 0x1u
+/*
+ * No fencer process has received an EVICT for this epoch before. A repeated request lacks the
+ * flag, so a driver records it when it begins to exclude the older epochs.
+ */
+#define RF_FENCE_FIRST 0x2u
+/* The previous epoch was opened, so its owner had ended all older writes on this device. */
+#define RF_FENCE_FOLLOWS 0x4u
+/*
+ * Every node that could have written in an older epoch has shown that its gate or host lease is
+ * closed and drained. A repeated request can gain this flag.
+ */
+#define RF_FENCE_DRAINED 0x8u
+/* The bits above the flags hold the last epoch that is known to have been opened, or 0. */
+#define RF_FENCE_OPENED_SHIFT 8u
+#define RF_FENCE_OPENED_EPOCH(evidence) ((evidence) >> RF_FENCE_OPENED_SHIFT)
 
 /*
  * This flag makes a FLUSH request also drop cached pages that are mapped or in use. The daemon
@@ -138,6 +173,8 @@ enum rf_fence_result {
  * drivers with this flag.
  */
 #define RF_FENCE_CAN_EXPECT 0x8u
+/* The driver uses RF_FENCE_CONFIRM and all evidence of an EVICT request. */
+#define RF_FENCE_CAN_CONFIRM 0x4000u
 /*
  * The gate device blocks writes only when the lease expires. It does not check the quorum disks
  * for a newer epoch.
@@ -236,11 +273,8 @@ struct rf_fence_request {
 	};
 	union {
 		__u64 deadline_ns; /* Absolute deadline on CLOCK_BOOTTIME; 0 = no deadline. */
-		/*
-		 * In an EVICT request for the host lease of another node, 1 if that host can
-		 * start no write under an older epoch, even with a new key. Otherwise 0.
-		 */
-		__u64 is_host_quiet;
+		__u64 evidence;    /* For EVICT, RF_FENCE_QUIET and the following values. */
+		__u64 read_ns;     /* For CONFIRM, a time on CLOCK_BOOTTIME. */
 	};
 	__u32 node;
 	__u32 volume;

@@ -214,7 +214,8 @@ int main(int argc, char **argv)
 		r = (struct rf_fence_reply){
 			.magic = RF_FENCE_MAGIC, .verb = q.verb, .id = q.id, .epoch = q.epoch};
 		if ((q.verb == RF_FENCE_EVICT || q.verb == RF_FENCE_GRANT) &&
-		    (!host || host != self) && q.is_host_quiet != 1 && inject_failure(&r))
+		    (!host || host != self) && !(q.evidence & RF_FENCE_QUIET) &&
+		    inject_failure(&r))
 			continue;
 		if (q.verb == RF_FENCE_EVICT ||
 		    (q.verb == RF_FENCE_REVOKE && host && host == self))

@@ -456,7 +456,7 @@ static void serve_pool_request(struct reservation *r, const struct rf_fence_requ
 {
 	uint64_t since = rf_fencer_now_ms();
 
-	if (request->verb == RF_FENCE_EVICT && request->is_host_quiet == 1)
+	if (request->verb == RF_FENCE_EVICT && request->evidence & RF_FENCE_QUIET)
 		rf_pr_set_host_quiet(&r->pr, request->epoch);
 	rf_pr_pool_serve(&r->pr, request->verb, request->epoch, a);
 	if (request->verb != RF_FENCE_EVICT || r->pr.is_nonblocking ||

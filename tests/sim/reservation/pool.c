@@ -46,8 +46,8 @@ static struct rf_fence_reply serve_request(struct pool_fencer *f, uint32_t verb)
 {
 	const struct rf_fence_request q = {.verb = verb,
 					   .epoch = f->epoch,
-					   .is_host_quiet = f->lease != f->host->number &&
-							    leases[f->lease].phase == JOINING,
+					   .evidence = f->lease != f->host->number &&
+						       leases[f->lease].phase == JOINING,
 					   .node = f->host->number + 1,
 					   .volume = f->lease};
 	struct rf_fence_reply r = {.epoch = q.epoch, .result = RF_FENCE_FAILED};
