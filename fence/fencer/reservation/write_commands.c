@@ -164,24 +164,31 @@ enum rf_pr_status rf_pr_try_write(void *dev, uint64_t path, const struct rf_pr_w
 	return s;
 }
 
-enum rf_pr_status rf_pr_inspect_path(const struct rf_pr_blockdev *path, bool sends_write,
-				     char revision[RF_ARRAY_REVISION_BYTES])
+enum rf_pr_status rf_pr_test_write(int fd, const struct rf_pr_blockdev *path)
 {
 	const struct rf_pr_write_form form = {RF_ARRAY_EMPTY_WRITE, path->is_nvme,
 					      path->is_nvme ? NVME_FLUSH : WRITE_10, false};
-	enum rf_pr_status s = sends_write ? RF_PR_ATTENTION : RF_PR_OK;
-	int fd = open_path(path->name, O_RDONLY | O_NONBLOCK);
 	uint8_t block[RF_PR_WRITE_BYTES] = {0};
+	enum rf_pr_status s = RF_PR_ATTENTION;
+
+	for (unsigned n = 0; n < ATTENTIONS_MAX && s == RF_PR_ATTENTION; n++)
+		s = send_write(fd, &form, 0, block);
+	return s;
+}
+
+enum rf_pr_status rf_pr_inspect_path(const struct rf_pr_blockdev *path, bool sends_write,
+				     char revision[RF_ARRAY_REVISION_BYTES])
+{
+	enum rf_pr_status s = RF_PR_FAILED;
+	int fd = open_path(path->name, O_RDONLY | O_NONBLOCK);
 	struct stat st;
 
 	if (fd < 0)
 		return RF_PR_FAILED;
-	if (fstat(fd, &st) || st.st_rdev != makedev(path->major, path->minor))
-		s = RF_PR_FAILED;
-	else
+	if (!fstat(fd, &st) && st.st_rdev == makedev(path->major, path->minor)) {
 		rf_array_read_revision(fd, revision);
-	for (unsigned n = 0; n < ATTENTIONS_MAX && s == RF_PR_ATTENTION; n++)
-		s = send_write(fd, &form, 0, block);
+		s = sends_write ? rf_pr_test_write(fd, path) : RF_PR_OK;
+	}
 	close(fd);
 	return s;
 }

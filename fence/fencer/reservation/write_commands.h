@@ -22,6 +22,11 @@ struct rf_pr_write_form {
  */
 enum rf_pr_status rf_pr_try_write(void *dev, uint64_t path, const struct rf_pr_write_form *form,
 				  uint32_t offset, uint8_t *data);
+/*
+ * Send a write that changes nothing through `fd`, and repeat it after a unit attention. Return
+ * RF_PR_OK if the path may write, and RF_PR_CONFLICT if the reservation rejects it.
+ */
+enum rf_pr_status rf_pr_test_write(int fd, const struct rf_pr_blockdev *path);
 /* Read the firmware revision, and optionally send the empty write and return its result. */
 enum rf_pr_status rf_pr_inspect_path(const struct rf_pr_blockdev *path, bool sends_write,
 				     char revision[RF_ARRAY_REVISION_BYTES]);
