@@ -72,6 +72,8 @@ void fault_mix_draw(void)
 		.write_us = rng_scale(&sim_rng, 5 * MS, 200 * MS),
 		.end_us = 10 * SECOND,
 	};
+	mix.interruption_ppm =
+		rng_below(&sim_rng, 2) ? (uint32_t)rng_scale(&sim_rng, 1000, 50000) : 0;
 	mix.full_status |= mix.nvme; /* NVMe has only the full reservation report. */
 	if (!mix.nvme && rng_below(&sim_rng, 3) == 0)
 		mix.abort = rng_below(&sim_rng, 2) ? ABORT_ILLEGAL : ABORT_VAGUE;
@@ -154,7 +156,10 @@ static void on_fault_timer(void *who, uint64_t arg)
 	(void)who, (void)arg;
 	if (faults_ended)
 		return;
-	switch (rng_below(&sim_rng, 10)) {
+	switch (rng_below(&sim_rng, 11)) {
+	case 10:
+		reload_map(h);
+		break;
 	case 0:
 	case 1:
 	case 2:
@@ -172,6 +177,9 @@ static void on_fault_timer(void *who, uint64_t arg)
 		cut_path(&h->path[rng_below(&sim_rng, mix.paths)]);
 		break;
 	case 7:
+		/* Only a gate stops a superseded host on an array that has lost its keys. */
+		if (!mix.aptpl && (is_pool || has_superseded_writer()))
+			break;
 		trace("target: power cut");
 		target_power_cut();
 		break;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Simulates a host. It has a fencer that runs the real driver, a daemon that requests a grant
- * for each epoch that it wins, and writers that never check for permission.
+ * for each epoch that it wins, and writers that run from the grant to the revoke.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -242,6 +242,7 @@ void daemon_handle_reply(struct host *h, const struct rf_fence_reply *r)
 		return;
 	if (r->verb == RF_FENCE_REVOKE) {
 		h->revoked = mix.has_releases ? h->epoch : 0;
+		h->user_epoch = 0;
 		h->epoch = 0;
 		h->leads = h->is_revoking = false;
 	} else if (!r->verb || r->result == RF_FENCE_STALE) {
@@ -253,6 +254,9 @@ void daemon_handle_reply(struct host *h, const struct rf_fence_reply *r)
 			send_fence_request(h, RF_FENCE_GRANT, h->epoch);
 	} else if (good || h->tries++ < TRIES) {
 		h->leads |= good;
+		/* The core reads the claim before the first write of an epoch. */
+		if (good && h->epoch == epochs && !h->is_revoking)
+			h->user_epoch = h->epoch;
 		schedule_renewal(h);
 	} else {
 		end_leadership(h);
@@ -273,6 +277,20 @@ void fencer_restarts(struct host *h)
 		send_fence_request(h, RF_FENCE_REVOKE, h->epoch);
 	else if (h->epoch)
 		schedule_renewal(h);
+}
+
+void host_loses_power(void *host, uint64_t arg)
+{
+	struct host *h = host;
+
+	if (is_pool) {
+		pool_power_off(h, arg);
+		return;
+	}
+	h->epoch = h->user_epoch = 0;
+	h->leads = h->is_revoking = false;
+	h->frozen_until = now + mix.grace_ms * MS + mix.stall_us + SECOND;
+	fencer_restarts(h);
 }
 
 /* Restarts a fencer, and pauses the next host so that it cannot remove a late key first. */

@@ -29,7 +29,7 @@ uint32_t rf_mutant;
 struct options {
 	uint64_t first, last;
 	unsigned jobs;
-	bool mutants;
+	bool mutants, sweeps;
 };
 
 static struct sums { /* All jobs share these totals. */
@@ -45,7 +45,7 @@ static void add(uint64_t *sum, uint64_t n)
 static void usage(void)
 {
 	fprintf(stderr, "usage: rf-sim-reservation --seeds A..B [--jobs N] [--trace] [--rough] "
-			"[--luns] [--queues] [--pool]\n"
+			"[--luns] [--queues] [--pool] [--sweep | --point N]\n"
 #ifdef RF_MUTANT
 			"                  [--mutant NAME | --mutants]\n"
 #endif
@@ -57,6 +57,7 @@ static void run_schedule(uint64_t seed)
 {
 	uint64_t end;
 
+	sweep.points = 0;
 	time_begin(seed);
 	fault_mix_draw();
 	if (traced)
@@ -81,7 +82,7 @@ static void run_schedule(uint64_t seed)
 		fencer_dies(&hosts[i]);
 }
 
-static void run_seed(uint64_t seed)
+static void run_and_report(uint64_t seed)
 {
 	run_schedule(seed);
 	add(&sums->seeds, 1);
@@ -90,11 +91,26 @@ static void run_seed(uint64_t seed)
 	add(&sums->violations, 1);
 	fault_mix_describe();
 	printf("seed %" PRIu64 ": %s\nagain: rf-sim-reservation --seeds %" PRIu64 "..%" PRIu64
-	       " --trace%s%s%s%s\n",
-	       seed, violation, seed, seed, all_rough ? " --rough" : "",
-	       several_luns ? " --luns" : "", one_at_a_time ? " --queues" : "",
-	       is_pool ? " --pool" : "");
+	       " --point %u --trace%s%s%s%s\n",
+	       seed, violation, seed, seed, sweep.point * INTERRUPTIONS + sweep.kind,
+	       all_rough ? " --rough" : "", several_luns ? " --luns" : "",
+	       one_at_a_time ? " --queues" : "", is_pool ? " --pool" : "");
 	fflush(stdout);
+}
+
+/* A sweep repeats a clean run with each interruption at each boundary of a command. */
+static void run_seed(const struct options *o, uint64_t seed)
+{
+	unsigned points;
+
+	run_and_report(seed);
+	if (!o->sweeps || violated)
+		return;
+	points = sweep.points;
+	for (sweep.point = 1; sweep.point <= points; sweep.point++)
+		for (sweep.kind = 0; sweep.kind < INTERRUPTIONS; sweep.kind++)
+			run_and_report(seed);
+	sweep = (struct sweep){0};
 }
 
 static void run_job(const struct options *o)
@@ -103,7 +119,7 @@ static void run_job(const struct options *o)
 
 	while ((seed = o->first + __atomic_fetch_add(&sums->next, 1, __ATOMIC_RELAXED)) <=
 	       o->last)
-		run_seed(seed);
+		run_seed(o, seed);
 	for (unsigned i = 0; i < sizeof(counters) / sizeof(uint64_t); i++)
 		add((uint64_t *)&sums->tally + i, ((uint64_t *)&counters)[i]);
 }
@@ -208,6 +224,11 @@ static int run_jobs(const struct options *o)
 	return bad;
 }
 
+static void select_point(unsigned n)
+{
+	sweep = (struct sweep){.point = n / INTERRUPTIONS, .kind = n % INTERRUPTIONS};
+}
+
 static void parse_options(int argc, char **argv, struct options *o)
 {
 	for (int i = 1; i < argc; i++) {
@@ -223,8 +244,12 @@ static void parse_options(int argc, char **argv, struct options *o)
 			is_pool = true;
 		else if (!strcmp(argv[i], "--mutants"))
 			o->mutants = true;
+		else if (!strcmp(argv[i], "--sweep"))
+			o->sweeps = true;
 		else if (i + 1 == argc)
 			usage();
+		else if (!strcmp(argv[i], "--point"))
+			select_point((unsigned)atoi(argv[++i]));
 		else if (!strcmp(argv[i], "--mutant"))
 			choose_mutant(argv[++i]);
 		else if (!strcmp(argv[i], "--jobs"))
@@ -263,10 +288,7 @@ int main(int argc, char **argv)
 	}
 	t = &sums->tally;
 	printf("reserve: seeds=%" PRIu64 " grants=%" PRIu64 " commands=%" PRIu64
-	       " landed=%" PRIu64 " refused=%" PRIu64 " late_registrants=%" PRIu64
-	       " forgotten=%" PRIu64 " raced=%" PRIu64 " unrenewed=%" PRIu64
-	       " violations=%" PRIu64 "\n",
-	       sums->seeds, t->grants, t->commands, t->landed, t->refused, t->late,
-	       t->forgotten, t->raced, t->unrenewed, sums->violations);
+	       " landed=%" PRIu64 " refused=%" PRIu64 " violations=%" PRIu64 "\n",
+	       sums->seeds, t->grants, t->commands, t->landed, t->refused, sums->violations);
 	return sums->violations != 0;
 }

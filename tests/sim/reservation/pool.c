@@ -203,14 +203,19 @@ void pool_begin(void)
 	is_recovering = false;
 }
 
+void pool_evict(const struct host *evictor, const struct host *victim)
+{
+	struct pool_fencer *f = &fencers[evictor->number][victim->number];
+
+	if (leases[evictor->number].phase == ACTIVE && !f->epoch)
+		f->epoch = claim_epoch(&leases[victim->number]);
+}
+
 static void start_eviction(const struct host *victim)
 {
-	unsigned evictor =
-		(victim->number + 1 + (unsigned)rng_below(&sim_rng, mix.hosts - 1)) % mix.hosts;
-	struct pool_fencer *f = &fencers[evictor][victim->number];
-
-	if (leases[evictor].phase == ACTIVE && !f->epoch)
-		f->epoch = claim_epoch(&leases[victim->number]);
+	pool_evict(
+		&hosts[(victim->number + 1 + rng_below(&sim_rng, mix.hosts - 1)) % mix.hosts],
+		victim);
 }
 
 void pool_disturb(struct host *h)
@@ -302,7 +307,7 @@ static void power_on(void *owner, uint64_t arg)
 	fencer_starts(h);
 }
 
-static void power_off(void *owner, uint64_t arg)
+void pool_power_off(void *owner, uint64_t arg)
 {
 	struct host *h = owner;
 	struct lease *l = &leases[h->number];
@@ -328,10 +333,10 @@ void pool_on_unsettled_key(struct host *h, bool unregisters)
 {
 	if (is_recovering ? leases[h->number].is_doomed && (unregisters || mix.paths == 1)
 			  : !rng_below(&sim_rng, 16))
-		schedule_event(rng_scale(&sim_rng, 10, 5 * MS), power_off, h, 0);
+		schedule_event(rng_scale(&sim_rng, 10, 5 * MS), pool_power_off, h, 0);
 }
 
-void pool_check_write(const struct admission *a, uint64_t forgot_at)
+void pool_check_write(const struct admission *a)
 {
 	const struct lease *l = &leases[a->host->number];
 	uint64_t epoch = l->claimed;
@@ -340,16 +345,10 @@ void pool_check_write(const struct admission *a, uint64_t forgot_at)
 		epoch--;
 	if (epoch >= l->excluded)
 		return;
-	/* An array that loses its keys fences no host (ringfence-reservation(7)). */
-	if (forgot_at && (a->free || forgot_at >= l->used_since[epoch]))
-		counters.forgotten++;
-	else if (!a->free && !a->epoch && !a->registered_free && !a->restored)
-		counters.late++; /* A paused `ringfence doctor` has registered its test key. */
-	else
-		report_violation("a write of host %u, epoch %lu, admitted %.3f ms before, "
-				 "landed after that epoch was excluded",
-				 a->host->number + 1, (unsigned long)epoch,
-				 (double)(now - a->at) / (double)MS);
+	report_violation("a write of host %u, epoch %lu, admitted %.3f ms before, "
+			 "landed after that epoch was excluded",
+			 a->host->number + 1, (unsigned long)epoch,
+			 (double)(now - a->at) / (double)MS);
 }
 
 static bool can_all_hosts_write(void)
@@ -393,24 +392,6 @@ static void interrupt_storage(void)
 	fencer_restarts(&hosts[1]);
 	run_for(70 * SECOND);
 	faults_end();
-}
-
-/*
- * A restarted fencer does not know which paths still need a renewal, so only a join repairs
- * them. ringfence-protocol(7) states this limit of rule PR_RENEW. The totals count each case.
- */
-static void rejoin_after_missed_renewal(void)
-{
-	for (unsigned i = 0; i < mix.hosts * mix.paths; i++) {
-		struct host *h = &hosts[i / mix.paths];
-
-		if (leases[h->number].phase == ACTIVE &&
-		    h->died_at > leases[h->number].joined_at &&
-		    target_is_blocked(h->path[i % mix.paths].nexus)) {
-			counters.unrenewed++;
-			end_lease(h);
-		}
-	}
 }
 
 static bool can_restore_path(void)
@@ -493,7 +474,11 @@ void pool_check_recovery(void)
 	is_recovering = true;
 	faults_end();
 	run_for(10 * SECOND);
-	rejoin_after_missed_renewal();
+	for (unsigned i = 0; i < mix.hosts * mix.paths; i++)
+		if (hosts[i / mix.paths].user_epoch &&
+		    !hosts[i / mix.paths].path[i % mix.paths].is_held &&
+		    target_is_blocked(hosts[i / mix.paths].path[i % mix.paths].nexus))
+			report_violation("a registered path of an active host rejects writes");
 	await(can_all_hosts_write, "register all hosts");
 	/* Only a join removes an unsettled key from a session that no longer exists. */
 	end_lease(&hosts[0]);

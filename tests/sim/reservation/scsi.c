@@ -150,6 +150,7 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 	if (is_pool && !o->in && o->action == OUT_REGISTER &&
 	    (o->key | o->other) & RF_PR_UNSETTLED)
 		pool_on_unsettled_key(p->host, !o->other);
+	pass_command_boundary(p->host);
 	a = new_attempt();
 	*a = (struct attempt){.waited_for = true,
 			      .fiber = running,
@@ -185,6 +186,7 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 	*r = a->result;
 	p->errors += r->host || r->response.status;
 	a->waited_for = false;
+	pass_command_boundary(p->host);
 	if (replaces_test_key)
 		pool_after_test_key_change(p->host);
 }

@@ -77,6 +77,7 @@ void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_watch *w)
 	for (unsigned i = 0; i < w->count; i++) {
 		struct path *p = find_host_path(g, w->path[i]);
 
+		p->is_active_again = false;
 		p->is_held |= (w->guards_sessions && p->cut) || w->needs_hold[i];
 	}
 }
@@ -87,7 +88,8 @@ struct rf_pr_hold rf_pr_guard_get_hold(struct rf_pr_guard *g, const struct rf_pr
 
 	return (struct rf_pr_hold){.outages = p->outages,
 				   .is_held = p->is_held,
-				   .is_busy = p->is_held && (p->cut || p->writes_in_transit)};
+				   .is_busy = p->is_held && (p->cut || p->writes_in_transit ||
+							     p->is_active_again)};
 }
 
 void rf_pr_guard_admit(struct rf_pr_guard *g, const struct rf_pr_blockdev *disk,
@@ -102,6 +104,13 @@ void rf_pr_guard_admit(struct rf_pr_guard *g, const struct rf_pr_blockdev *disk,
 void rf_pr_guard_destroy(struct rf_pr_guard *g)
 {
 	((struct host *)g)->is_guarded = false;
+}
+
+void reload_map(struct host *h)
+{
+	trace("host %u: its map is reloaded", h->number + 1);
+	for (unsigned i = 0; i < mix.paths; i++)
+		h->path[i].is_active_again = h->path[i].is_held;
 }
 
 void path_cut(struct path *p)

@@ -150,21 +150,6 @@ static void release_reservation(void)
 	}
 }
 
-/*
- * Marks writes affected by the first unavoidable race. In that race, a write begins between the
- * driver's check for an idle device and the change of the holder's key.
- */
-static void note_key_change(const struct nexus *holder, uint64_t key)
-{
-	const struct host *h = holder->host;
-
-	if (!mix.aborts_by_key || key == holder->key || !rf_pr_key_same(key, holder->key))
-		return;
-	for (struct write *w = t.write; w < t.write + WRITES_MAX; w++)
-		if (w->used && w->admission.host == h && h->idle_at > holder->epoch_since)
-			w->admission.raced = true;
-}
-
 /* An all-registrants reservation lasts until its last registration is removed. */
 static void unregister_holder(void)
 {
@@ -199,8 +184,6 @@ static void do_register(unsigned n, const struct pr_command *o, struct pr_respon
 		x->since = now;
 		x->restored = o->restores;
 	}
-	if (t.holder == (int)n)
-		note_key_change(x, o->other);
 	if (!rf_pr_key_same(x->key, o->other)) {
 		x->epoch_since = now;
 		x->registered_free = t.holder < 0;
@@ -209,7 +192,7 @@ static void do_register(unsigned n, const struct pr_command *o, struct pr_respon
 		set_port_blocked(x, !o->other);
 	x->key = o->other;
 	writers_wake(x->host);
-	t.aptpl = o->aptpl;
+	t.aptpl = o->aptpl || (mix.nvme && t.aptpl); /* CPTPL 0 changes nothing. */
 	t.generation++;
 	if (!x->key && t.holder == (int)n)
 		unregister_holder();
@@ -254,24 +237,12 @@ static uint64_t abort_writes(unsigned sender, uint64_t key)
 	return ends_at - now;
 }
 
-/*
- * Checks a preempt of a host whose abort is pending. In the second unavoidable race, the
- * preempt was decided before that host's key held the reservation. Any other such preempt locks
- * up the Linux target.
- */
-static void check_preempt_of_aborter(const struct nexus *victim, const struct pr_command *o)
+static void check_preempt_of_aborter(const struct nexus *victim)
 {
-	if (victim->aborts_until <= now)
-		return;
-	if (o->keys_read_at <= victim->aborts_since || t.holder < 0 ||
-	    t.nexus[t.holder].key != victim->key) {
-		for (struct write *w = t.write; w < t.write + WRITES_MAX; w++)
-			w->admission.raced |= w->stalls && w->lands_at < victim->aborts_until;
-	} else if (mix.aborts_by_key) {
+	if (victim->aborts_until > now && mix.aborts_by_key)
 		report_violation(
 			"the target locks up: host %u is preempted while its abort is pending",
 			victim->host->number + 1);
-	}
 }
 
 static void count_generation(void *who, uint64_t arg)
@@ -291,7 +262,7 @@ static void do_preempt(unsigned n, const struct pr_command *o, struct pr_respons
 	for (unsigned i = 0; o->key && t.nexus[n].key == o->key && i < t.count; i++)
 		if (o->other && t.nexus[i].key == o->other) {
 			found = true;
-			check_preempt_of_aborter(&t.nexus[i], o);
+			check_preempt_of_aborter(&t.nexus[i]);
 		}
 	if (!found) {
 		set_scsi_status(a, SAM_CONFLICT, 0, 0, 0);

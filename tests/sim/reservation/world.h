@@ -108,6 +108,7 @@ struct fault_mix {
 	uint32_t chain_timeout_ms;
 	/* This is the probability that a command fails (see scsi.c). */
 	uint32_t command_fault_ppm;
+	uint32_t interruption_ppm; /* See interrupt.c. */
 	/* These are the longest intervals between claims, faults and writes. */
 	uint64_t claim_us, fault_us, write_us;
 	/* The takeover of each other LUN takes this long. */
@@ -195,9 +196,10 @@ struct path {
 	unsigned nexus;
 	uint32_t minor;
 	uint64_t diskseq;
-	bool cut;        /* The path has lost its session. */
-	bool is_offline; /* The kernel has detected the loss of the session. */
-	bool is_held;    /* The multipath device sends no data to the path. */
+	bool cut;             /* The path has lost its session. */
+	bool is_offline;      /* The kernel has detected the loss of the session. */
+	bool is_held;         /* The multipath device sends no data to the path. */
+	bool is_active_again; /* A reload has undone the hold, until the guard looks again. */
 	uint32_t outages, errors, writes_in_transit;
 	uint64_t register_us; /* The response to a successful REGISTER is delayed by this time.
 			       */
@@ -270,7 +272,7 @@ struct host {
 	bool waited;   /* The host waited for the grace period in its last takeover. */
 	unsigned tries;
 	bool writes;
-	/* In a pool, the epoch under whose locks the programs of this host write, or 0. */
+	/* The epoch in which the programs of this host write, or 0. */
 	uint64_t user_epoch;
 };
 extern struct host hosts[HOSTS_MAX];
@@ -312,6 +314,22 @@ void check_returning_paths(struct host *h);
 /* May pause a host that is about to create a registration, and start another takeover. */
 void host_before_register(struct host *h, bool restores);
 
+/* Loads a new table, in which all paths are active. */
+void reload_map(struct host *h);
+
+/* interrupt.c pauses or kills a host around its commands. */
+
+enum interruption { PAUSE_HOST, PAUSE_AND_RELOAD, KILL_FENCER, KILL_HOST, INTERRUPTIONS };
+extern struct sweep {
+	unsigned points; /* Counts the boundaries that this run has passed. */
+	unsigned point;  /* The run is interrupted at this boundary, unless it is 0. */
+	enum interruption kind;
+} sweep;
+void pass_command_boundary(struct host *h);
+void host_loses_power(void *host, uint64_t arg);
+void pool_power_off(void *host, uint64_t arg);
+void pool_evict(const struct host *evictor, const struct host *victim);
+
 /* chained.c simulates several fences on one host. */
 
 void chain_begin(struct host *h);
@@ -336,12 +354,12 @@ struct admission {
 	uint64_t submitted;   /* The writer issued the write at this time. */
 	bool free;            /* No reservation existed when the write was accepted. */
 	bool registered_free; /* No reservation existed when the key was registered. */
-	/* An assumption in ringfence-reservation(7) excludes this race. */
-	bool raced;
 	bool restored; /* The key was registered on a held path, which excludes a late key. */
 };
 void oracle_landed(const struct admission *a);
 void oracle_target_forgot(void);
+/* Returns true if a host may still send a write of an epoch that has been superseded. */
+bool has_superseded_writer(void);
 __attribute__((format(printf, 1, 2))) void report_violation(const char *fmt, ...);
 extern bool violated;
 extern char violation[256];
@@ -361,13 +379,11 @@ void pool_before_test_key_change(struct host *h);
 void pool_after_test_key_change(struct host *h);
 /* May cut the power of a host that sends a REGISTER from or to an unsettled key. */
 void pool_on_unsettled_key(struct host *h, bool unregisters);
-/* Checks a write that has landed. The target last lost its keys at `forgot_at`, or never if 0.
- */
-void pool_check_write(const struct admission *a, uint64_t forgot_at);
+void pool_check_write(const struct admission *a);
 void pool_check_recovery(void);
 
 struct sim_counters {
-	uint64_t grants, landed, refused, late, forgotten, raced, unrenewed, commands;
+	uint64_t grants, landed, refused, commands;
 	uint64_t changes; /* Counts the PERSISTENT RESERVE OUT commands. */
 };
 extern struct sim_counters counters;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Simulates writers that never check for permission, and the host's block layer below them.
+ * Simulates writers, and the host's block layer below them.
  * This file replaces fence/fencer/reservation/host_activity.c.
  *
  * A writer pauses while all its writes would be rejected, and resumes as soon as its host is
@@ -52,10 +52,12 @@ static void dispatch_write(void *who, uint64_t submitted)
 	uint64_t lives = mix.short_writes ? MS : rng_edge(&sim_rng, MS, mix.grace_ms * MS);
 	uint64_t travels = rng_below(&sim_rng, 2) ? rng_below(&sim_rng, lives) : 50;
 	unsigned first = (unsigned)rng_below(&sim_rng, mix.paths);
-	struct path *p = &h->path[h->path[first].is_held ? (first + 1) % mix.paths : first];
+	struct path *p = &h->path[h->path[first].is_held && !h->path[first].is_active_again
+					  ? (first + 1) % mix.paths
+					  : first];
 	struct transit *w = transits;
 
-	if (p->is_held)
+	if (p->is_held && !p->is_active_again)
 		return;
 	while (w->path)
 		if (++w == transits + TRANSITS_MAX)
@@ -99,7 +101,7 @@ static void on_write_timer(void *who, uint64_t arg)
 	h->writes = may;
 	if (!may)
 		return;
-	if (h->frozen_until <= now && h->in_flight < mix.depth && (!is_pool || h->user_epoch) &&
+	if (h->frozen_until <= now && h->in_flight < mix.depth && h->user_epoch &&
 	    !h->revoked && !(h->is_read_only && mix.are_programs))
 		submit_write(h);
 	schedule_event(rng_scale(&sim_rng, 200, mix.write_us), on_write_timer, h, 0);

@@ -142,7 +142,8 @@ static void do_register(struct target *t, unsigned n, const struct pr_command *o
 		set_sense(a, SENSE_ILLEGAL_REQUEST, NO_SUCH_PARAMETER, 0);
 	} else {
 		set_key(t, x, o->other);
-		t->aptpl = o->aptpl;
+		/* On NVMe, CPTPL 0 changes nothing. */
+		t->aptpl = o->aptpl || (t->traits.nvme && t->aptpl);
 		t->generation++;
 		if (!x->key && t->holder == (int)n)
 			unregister_holder(t);
