@@ -154,5 +154,7 @@ int rf_dm_query_deferred_removal(const char *name);
 int rf_dm_count_openers(dev_t number);
 /* Sends a message to the first target, as `dmsetup message` does. Returns 0 or -errno. */
 int rf_dm_message_target(dev_t number, const char *text);
+/* Stops these functions from releasing libdevmapper, because other threads use it directly. */
+void rf_dm_share_library(void);
 
 #endif

@@ -84,6 +84,11 @@ static void release_library(void)
 	pthread_mutex_unlock(&library_lock);
 }
 
+void rf_dm_share_library(void)
+{
+	acquire_library();
+}
+
 struct dm_request {
 	int type;
 	const char *name; /* Selects the device, or is NULL if `number` does. */

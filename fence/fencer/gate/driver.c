@@ -252,7 +252,7 @@ static void grant_gate(struct gate *g, const struct rf_fence_request *request,
 	for (unsigned attempt = 1;; attempt++) {
 		try_grant(g, request, until_ms, reply);
 		if (reply->result != RF_FENCE_BUSY || attempt == GRANT_ATTEMPTS ||
-		    !rf_gate_wait_unused(g->name, until_ms))
+		    request->epoch == g->epoch || !rf_gate_wait_unused(g->name, until_ms))
 			return;
 		*reply = initial_reply;
 	}
