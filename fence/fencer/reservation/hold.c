@@ -21,9 +21,11 @@ static int claim_paths(const struct rf_pr_holds *h, const struct rf_pr_blockdev 
 		uint64_t recorded;
 		int rc = rf_pr_read_hold(h, path[i], &recorded);
 
+		if (rc < 0)
+			return rc;
 		if (!rc)
 			rc = h->ops->claim(h->host, path[i], key);
-		if (rc < 0)
+		if (rc < 0 && rc != -ENXIO)
 			return rc;
 	}
 	return 0;

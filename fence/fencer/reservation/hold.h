@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 struct rf_pr_blockdev;
 
@@ -24,14 +25,15 @@ struct rf_pr_blockdev;
 struct rf_pr_hold_ops {
 	/*
 	 * Remove the paths from their multipath device in one reload, and record that they must
-	 * return. The device queues I/O if no path remains. This does not keep a path out.
+	 * return. This does not keep a path out.
 	 */
 	int (*withdraw)(void *host, const struct rf_pr_blockdev *const path[], unsigned count);
 	/* Let a withdrawn path return to its multipath device. Ignore any other path. */
 	int (*restore)(void *host, const struct rf_pr_blockdev *path);
 	/*
 	 * Open a path with O_EXCL, and pass the descriptor to a loop device that records `key`.
-	 * Return -EBUSY if a table or anything else has claimed the path.
+	 * Return -EBUSY if a table or anything else has claimed the path, and -ENXIO if the
+	 * path is offline.
 	 */
 	int (*claim)(void *host, const struct rf_pr_blockdev *path, uint64_t key);
 	/* Return 1 and store the key if a loop device has the claim of the path, or return 0.
@@ -54,8 +56,12 @@ extern const struct rf_pr_holds rf_pr_kernel_holds;
  * recorded key. After a failure, some paths may be held or withdrawn until the next call or
  * their release.
  *
- * -EOPNOTSUPP means that the LUN is used without dm-multipath, so only a new epoch can register
- * the path. Any other error may pass. The call blocks while the device has a request in flight.
+ * A path that is offline is only withdrawn, because neither a hold nor a table can open it. It
+ * counts as a new path when it returns, so call this function again then.
+ *
+ * -EOPNOTSUPP means that no path has a `map`. The LUN is used without dm-multipath, so only a
+ * new epoch can register the path. Any other error may pass. The call blocks while the device
+ * has a request in flight.
  */
 int rf_pr_hold_paths(const struct rf_pr_holds *h, const struct rf_pr_blockdev *const path[],
 		     unsigned count, uint64_t key);
@@ -92,11 +98,18 @@ static inline bool rf_pr_may_share_registration(struct rf_pr_nexus a, struct rf_
 struct rf_pr_nexus rf_pr_read_nexus(const char *sysfs, const struct rf_pr_blockdev *path);
 
 /*
- * Append the held and the withdrawn paths of the LUN with this WWID, which are in no multipath
- * device, to the `count` paths in `path`. Their member `map` is the device that they have left.
- * Return the new number of paths, or -errno. Also end the holds of disks that no longer exist.
+ * Append the withdrawn paths of a LUN, held or not, to the `count` paths in `path`. Their
+ * member `map` is the multipath device that they have left. One of `device` (0 if it is
+ * missing) and `wwid` ("" if it is unknown) identifies the LUN. Return the new number of paths,
+ * or -errno.
  */
-int rf_pr_find_withdrawn(const char *wwid, struct rf_pr_blockdev *path, int count);
+int rf_pr_find_withdrawn(dev_t device, const char *wwid, struct rf_pr_blockdev *path,
+			 int count);
+/*
+ * Store the held paths whose disks have been deleted, and return their number or -errno. The
+ * registration can outlast the disk, so such a hold remains until rf_pr_release_hold().
+ */
+int rf_pr_find_lost_holds(dev_t device, const char *wwid, struct rf_pr_blockdev *path);
 /* Return true if a path must be passed to rf_pr_release_hold() before it can carry data. */
 bool rf_pr_is_withdrawn(const struct rf_pr_blockdev *path);
 

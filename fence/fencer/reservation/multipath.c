@@ -4,8 +4,12 @@
  * multipathd. Its library libmpathcmd has no development package in Debian 12.
  */
 #include <errno.h>
+#include <fcntl.h>
+#include <libdevmapper.h>
+#include <linux/dm-ioctl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/sysmacros.h>
 #include <sys/un.h>
@@ -34,13 +38,13 @@ static int exchange_packets(int fd, struct multipathd_packet *packet)
 		    sizeof(address.sun_family) + sizeof(MULTIPATHD_SOCKET) - 1) ||
 	    send(fd, packet, sizeof(packet->bytes) + packet->bytes, MSG_NOSIGNAL) < 0)
 		return -errno;
-	/* The first two letters distinguish the replies "ok", "fail" and "timeout". */
+	/* The first two letters distinguish "fail" and "timeout" from any other reply. */
 	if (recv(fd, packet, sizeof(packet->bytes) + 2, MSG_WAITALL) !=
 	    sizeof(packet->bytes) + 2)
 		return -ETIMEDOUT;
 	if (!memcmp(packet->text, "ti", 2))
 		return -ETIMEDOUT;
-	return memcmp(packet->text, "ok", 2) ? -ENODEV : 0;
+	return memcmp(packet->text, "fa", 2) ? 0 : -ENODEV;
 }
 
 static int run_multipathd_command(const char *verb, const char *kind, const char *name)
@@ -84,6 +88,27 @@ int rf_pr_multipath_reload(dev_t map)
 	return run_multipathd_command("reload", "map", name);
 }
 
+/*
+ * `show map` makes multipathd read the table (show_map_topology() in cli_handlers.c). It then
+ * drops a path that has left the table without another reload (ev_remove_path() in main.c).
+ */
+void rf_pr_multipathd_forget(dev_t map, const struct rf_pr_blockdev *const path[],
+			     unsigned count)
+{
+	char name[32];
+	int rc;
+
+	snprintf(name, sizeof(name), "dm-%u topology", minor(map));
+	rc = map ? run_multipathd_command("show", "map", name) : 0;
+	for (unsigned i = 0; !rc && i < count; i++)
+		rc = run_multipathd_command("del", "path", path[i]->name);
+}
+
+int rf_pr_multipathd_add(const struct rf_pr_blockdev *path)
+{
+	return run_multipathd_command("add", "path", path->name);
+}
+
 int rf_pr_multipath_fail(const struct rf_pr_blockdev *path)
 {
 	return change_path(path, "fail");
@@ -118,4 +143,112 @@ int rf_pr_multipath_is_queueing(dev_t map)
 int rf_pr_multipath_set_queueing(dev_t map, bool is_queueing)
 {
 	return rf_dm_message_target(map, is_queueing ? "queue_if_no_path" : "fail_if_no_path");
+}
+
+static int copy_parameters(void *text, const char *type, const char *parameters)
+{
+	if (strcmp(type, "multipath") || *(char *)text)
+		return -EPROTO;
+	if (strlen(parameters) >= RF_PR_TABLE_BYTES)
+		return -E2BIG;
+	strcpy(text, parameters);
+	return 0;
+}
+
+int rf_pr_multipath_read_table(dev_t map, char table[RF_PR_TABLE_BYTES])
+{
+	*table = 0;
+	return rf_dm_visit_targets(map, RF_DM_TABLE, copy_parameters, table);
+}
+
+struct table_request {
+	struct dm_ioctl header;
+	struct dm_target_spec target;
+	char parameters[RF_PR_TABLE_BYTES];
+};
+
+static int send_dm_ioctl(int control, unsigned long command, dev_t map, struct table_request *q)
+{
+	q->header.version[0] = DM_VERSION_MAJOR;
+	q->header.data_size = sizeof(*q);
+	q->header.data_start = offsetof(struct table_request, target);
+	q->header.dev = map;
+	return ioctl(control, command, q) ? -errno : 0;
+}
+
+static bool keeps_any_path(dev_t number, const void *ctx)
+{
+	(void)number, (void)ctx;
+	return true;
+}
+
+/*
+ * Return the flags with which multipathd marks a reload, and a table without paths, for
+ * 11-dm-mpath.rules. udev then keeps the links of the device, and does not read it.
+ */
+static uint32_t choose_udev_flags(const char *table)
+{
+	char copy[RF_PR_TABLE_BYTES];
+	uint32_t flags = DM_UDEV_PRIMARY_SOURCE_FLAG | DM_SUBSYSTEM_UDEV_FLAG0;
+
+	if (!rf_pr_filter_table(table, keeps_any_path, NULL, copy))
+		flags |= DM_SUBSYSTEM_UDEV_FLAG2;
+	return flags << DM_UDEV_FLAGS_SHIFT;
+}
+
+/*
+ * libdevmapper passes udev flags only with a cookie, for which the caller must then wait. udev
+ * may in turn wait for a read that the device queues, so this function uses the ioctls.
+ *
+ * One ioctl suspends the device, swaps the table and resumes it (do_resume() in
+ * drivers/md/dm-ioctl.c), so a process that is killed does not leave it suspended.
+ */
+static int swap_table(dev_t map, uint64_t sectors, const char *table)
+{
+	struct table_request load = {.header.target_count = 1,
+				     .target = {.length = sectors, .target_type = "multipath"}};
+	struct table_request resume = {
+		.header = {.flags = DM_NOFLUSH_FLAG | DM_SKIP_LOCKFS_FLAG,
+			   .event_nr = choose_udev_flags(table)}};
+	int rc, control = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
+
+	if (control < 0)
+		return -errno;
+	snprintf(load.parameters, sizeof(load.parameters), "%s", table);
+	rc = send_dm_ioctl(control, DM_TABLE_LOAD, map, &load)
+		     ?: send_dm_ioctl(control, DM_DEV_SUSPEND, map, &resume);
+	close(control);
+	return rc;
+}
+
+struct former_status {
+	dev_t map;
+	char text[RF_PR_TABLE_BYTES];
+};
+
+static bool fail_path_again(dev_t number, const void *ctx)
+{
+	const struct former_status *status = ctx;
+	char text[48];
+
+	snprintf(text, sizeof(text), " %u:%u F ", major(number), minor(number));
+	if (!strstr(status->text, text))
+		return false;
+	snprintf(text, sizeof(text), "fail_path %u:%u", major(number), minor(number));
+	return !rf_dm_message_target(status->map, text);
+}
+
+/* A new table starts with all paths active (alloc_pgpath() in drivers/md/dm-mpath.c). */
+int rf_pr_multipath_load_table(dev_t map, const char *table)
+{
+	struct former_status status = {.map = map};
+	char failed[RF_PR_TABLE_BYTES];
+	struct rf_block block;
+	int rc = rf_block_find(&block, "/sys", map);
+
+	rc = rc ?: rf_dm_visit_targets(map, RF_DM_STATUS, copy_parameters, status.text);
+	rc = rc ?: swap_table(map, rf_block_read_u64(&block, "size"), table);
+	if (!rc)
+		rf_pr_filter_table(table, fail_path_again, &status, failed);
+	return rc;
 }

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Names the files that record changes to a multipath device for the next fencer process. */
+#ifndef RF_FENCE_FENCER_RESERVATION_HOLD_STATE_H
+#define RF_FENCE_FENCER_RESERVATION_HOLD_STATE_H
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/sysmacros.h>
+#include <sys/types.h>
+
+#define RF_PR_STATE_DIR "/run/ringfence-paths"
+#define RF_PR_STATE_NAME_BYTES 96u
+
+static inline void rf_pr_format_state_name(char name[RF_PR_STATE_NAME_BYTES], const char *kind,
+					   dev_t device, uint64_t diskseq)
+{
+	snprintf(name, RF_PR_STATE_NAME_BYTES, RF_PR_STATE_DIR "/%s-%u:%u-%" PRIu64, kind,
+		 major(device), minor(device), diskseq);
+}
+
+#endif
