@@ -63,19 +63,42 @@ static int effect_submit_io(void *ctx, const struct rf_effect *e)
 /*
  * Notifies the fencer process that this node is about to fence the previous leader. This gives
  * the fencer time to prepare while this node claims the leadership, which takes three writes to
- * the quorum disks. `released_epoch` is described in ringfence/fence.h.
+ * the quorum disks.
  */
 static void send_evict_hint(const struct daemon *d, const struct volume_state *m,
-			    uint64_t epoch, uint64_t released_epoch)
+			    uint64_t epoch)
 {
 	const struct rf_fence_request r = {.verb = RF_FENCE_EXPECT,
 					   .epoch = epoch,
-					   .released_epoch = released_epoch,
 					   .node = d->config.node,
 					   .volume = m->number};
 
-	if (m->capabilities & RF_FENCE_CAN_EXPECT)
+	if (!m->own_lease && m->capabilities & RF_FENCE_CAN_EXPECT)
 		rf_fencer_send_hint(m->fencer, &r);
+}
+
+/* The fencer of a pool's own lease also serves the foreign leases. */
+static int send_fence_request(struct volume_state *m, struct rf_fence_request *r)
+{
+	struct daemon *d = m->area_state->daemon;
+	const struct rf_timing *t = &m->area_state->area.super.timing;
+	const struct volume_state *owner = m->own_lease ?: m;
+	uint64_t timeout_ms = t->lease_ms;
+
+	if (r->verb == RF_FENCE_CONFIRM) {
+		rf_fencer_send_hint(owner->fencer, r);
+		return 0;
+	}
+	if (r->verb == RF_FENCE_EVICT) {
+		timeout_ms = rf_timing_response_timeout_ms(t);
+		if (!(owner->capabilities & RF_FENCE_CAN_CONFIRM))
+			r->evidence &= RF_FENCE_QUIET;
+	} else {
+		rf_metrics_on_fence_request(&d->metrics->volume[owner - d->volume_state],
+					    r->verb, r->epoch, r->deadline_ns);
+	}
+	rf_watchdog_on_fence_request(m, r->verb, rf_loop_clock_ns());
+	return rf_fencer_send_request(owner->fencer, r, timeout_ms * RF_MS_NS);
 }
 
 static int effect_fence(void *ctx, uint32_t verb, const struct rf_effect *e)
@@ -83,7 +106,6 @@ static int effect_fence(void *ctx, uint32_t verb, const struct rf_effect *e)
 	struct area_state *p = ctx;
 	struct daemon *d = p->daemon;
 	uint32_t volume = p->state_index[e->fence.volume];
-	const struct rf_timing *t = &p->area.super.timing;
 	struct rf_fence_request r = {
 		.verb = verb,
 		.epoch = e->fence.epoch,
@@ -105,16 +127,7 @@ static int effect_fence(void *ctx, uint32_t verb, const struct rf_effect *e)
 		rf_added_devices_send(&r);
 		return 0;
 	}
-	if (!d->volume_state[volume].own_lease)
-		rf_metrics_on_fence_request(&d->metrics->volume[volume], verb, r.epoch,
-					    r.deadline_ns);
-	if (e->fence.released_epoch)
-		send_evict_hint(d, &d->volume_state[volume], r.epoch, e->fence.released_epoch);
-	rf_watchdog_on_fence_request(&d->volume_state[volume], verb, rf_loop_clock_ns());
-	return rf_fencer_send_request(
-		d->volume_state[volume].fencer, &r,
-		(verb == RF_FENCE_EVICT ? rf_timing_response_timeout_ms(t) : t->lease_ms) *
-			RF_MS_NS);
+	return send_fence_request(&d->volume_state[volume], &r);
 }
 
 static int effect_cancel_work(void *ctx, const struct rf_effect *e)
@@ -274,7 +287,7 @@ static void act_on_decision(struct area_state *p, uint32_t volume, const struct 
 	case RF_ACTION_QUORUM:
 		if (p->state_index[s->volume] != UINT32_MAX)
 			send_evict_hint(d, &d->volume_state[p->state_index[s->volume]],
-					s->epoch, 0);
+					s->epoch);
 		break;
 	case RF_ACTION_POLICY:
 		if (is_volume)

@@ -17,6 +17,7 @@
 #include "ringfenced.h"
 
 #define FENCE_ERROR_LOG_INTERVAL_NS 10000000000ull
+#define WAIT_LOG_DELAY_NS 5000000000ull
 
 /* What this file remembers of each fencer's earlier replies, indexed like volume_state. */
 static struct {
@@ -26,12 +27,31 @@ static struct {
 	struct logged_error {
 		uint32_t verb, result, repeated;
 		uint64_t epoch, again_ns;
+		bool is_wait;
 	} logged;
 } replies[RF_CONFIG_VOLUMES_MAX];
 
 static const char *name_or_unknown(const char *const *names, uint32_t count, uint32_t i)
 {
 	return i < count ? names[i] : "unknown";
+}
+
+static bool is_wait(const struct rf_fence_reply *r)
+{
+	return r->verb == RF_FENCE_EVICT && r->result != RF_FENCE_OK &&
+	       rf_fence_is_waiting(r->error);
+}
+
+/* Returns the state of the volume or host lease that a reply of the fencer refers to. */
+static struct volume_state *find_subject(struct daemon *d, uint32_t volume,
+					 const struct rf_fence_reply *r)
+{
+	const struct area_state *p = d->volume_state[volume].area_state;
+	const uint32_t lease = rf_fencer_request_volume(r);
+
+	if (rf_is_pool(p) && r->verb == RF_FENCE_EVICT && lease < p->area.super.volumes)
+		volume = p->state_index[lease];
+	return &d->volume_state[volume];
 }
 
 /*
@@ -45,13 +65,22 @@ static void log_fence_error(struct daemon *d, uint32_t volume, const struct rf_f
 
 	if (r->verb != last->verb || r->result != last->result || r->epoch != last->epoch)
 		last->again_ns = last->repeated = 0;
+	/* A short wait for the array is a normal part of an eviction. */
+	if (is_wait(r) && !last->again_ns) {
+		*last = (struct logged_error){
+			r->verb, r->result, 0, r->epoch, now + WAIT_LOG_DELAY_NS, true};
+		return;
+	}
+	if (last->is_wait && !is_wait(r))
+		last->again_ns = 0;
 	if (now < last->again_ns) {
 		last->repeated++;
 		return;
 	}
 	rf_log(RF_LOG_WARNING,
 	       "fencer volume=%s driver=%s way=%s epoch=%llu result=%s repeated=%u msg=\"%s\"",
-	       rf_volume_config(d, volume)->name, d->volume_state[volume].driver,
+	       rf_volume_config(d, volume)->name,
+	       d->volume_state[rf_config_index(d, volume)].driver,
 	       name_or_unknown(rf_metrics_verbs, RF_METRICS_VERBS, r->verb),
 	       (unsigned long long)r->epoch,
 	       name_or_unknown(rf_metrics_results, RF_METRICS_RESULTS, r->result),
@@ -60,6 +89,7 @@ static void log_fence_error(struct daemon *d, uint32_t volume, const struct rf_f
 	last->result = r->result;
 	last->epoch = r->epoch;
 	last->repeated = 0;
+	last->is_wait = is_wait(r);
 	last->again_ns = now + FENCE_ERROR_LOG_INTERVAL_NS;
 }
 
@@ -69,21 +99,30 @@ static void on_fence_newer_epoch(void *owner, uint32_t volume, uint64_t epoch)
 	replies[volume].newest_epoch = epoch;
 }
 
+/* Returns the number of devices that a reply does not report as present. */
+static uint32_t count_missing_devices(const struct rf_config_volume *v,
+				      const struct rf_fence_reply *r)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; v->missing_devices && i < v->devices; i++)
+		count += r->device_count != v->devices || !rf_bit_get(r->present, i);
+	return count;
+}
+
 static void record_present_devices(struct volume_state *m, const struct rf_config_volume *v,
 				   const struct rf_fence_reply *r)
 {
-	if (!v->missing_devices || r->device_count != v->devices)
+	if (!v->missing_devices || r->device_count != v->devices || r->verb == RF_FENCE_REVOKE)
 		return;
 	memcpy(m->present_devices, r->present, sizeof(m->present_devices));
-	m->missing_count = 0;
-	for (uint32_t i = 0; i < v->devices; i++)
-		m->missing_count += !rf_bit_get(r->present, i);
+	m->missing_count = count_missing_devices(v, r);
 }
 
 static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_reply *r)
 {
 	struct daemon *d = owner;
-	struct volume_state *m = &d->volume_state[volume];
+	struct volume_state *m = find_subject(d, volume, r);
 	struct rf_event e = {.kind = RF_EV_FENCE};
 
 	if (r->verb == RF_FENCE_FLUSH) {
@@ -94,8 +133,8 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 		rf_migrate_on_fence_reply(d, volume, r);
 		return;
 	}
-	if (!m->own_lease || r->verb == RF_FENCE_EVICT)
-		rf_metrics_on_fence_reply(&d->metrics->volume[rf_config_index(d, volume)], r);
+	if (!is_wait(r))
+		rf_metrics_on_fence_reply(&d->metrics->volume[volume], r);
 	record_present_devices(m, rf_volume_config(d, volume), r);
 	rf_watchdog_on_fence_reply(m, r->verb, r->result);
 	/*
@@ -107,7 +146,7 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 		return;
 	}
 	if (r->result != RF_FENCE_OK || r->verb == 0)
-		log_fence_error(d, volume, r);
+		log_fence_error(d, (uint32_t)(m - d->volume_state), r);
 	if (rf_is_pool(m->area_state) && !m->own_lease && r->verb == RF_FENCE_EVICT)
 		snprintf(m->area_state->join_error, sizeof(m->area_state->join_error), "%s",
 			 r->result == RF_FENCE_OK ? "" : r->text);
@@ -117,19 +156,21 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 	e.fence.epoch = r->epoch;
 	e.fence.result = r->result;
 	e.fence.error = r->error;
+	e.fence.is_partial =
+		r->verb == RF_FENCE_REVOKE && count_missing_devices(rf_config_of(m), r);
 	e.fence.ruling_epoch = r->result == RF_FENCE_STALE ? replies[volume].newest_epoch : 0;
 	rf_area_dispatch(m->area_state, &e);
 }
 
 static void on_late_fencer_failure(void *owner, uint32_t volume, const struct rf_fence_reply *r)
 {
-	struct volume_state *m = &((struct daemon *)owner)->volume_state[volume];
+	struct volume_state *m = find_subject(owner, volume, r);
 	struct rf_event e = {.kind = RF_EV_FENCE,
 			     .fence = {m->number, r->verb, r->epoch, r->result,
 				       .error = r->error, .is_late = true}};
 
 	rf_takeover_on_reply(m, r);
-	if (m->own_lease && r->verb == RF_FENCE_EVICT)
+	if (r->verb == RF_FENCE_EVICT)
 		rf_area_dispatch(m->area_state, &e);
 }
 

@@ -10,6 +10,7 @@
 #include "daemon/hooks/dispatch.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/storage/timing_monitor.h"
+#include "fencer_respawn.h"
 #include "ringfence/rule.h"
 #include "ringfenced.h"
 
@@ -39,17 +40,27 @@ static void set_fencer_hung(struct volume_state *m, bool is_hung)
 	m->is_fencer_hung = is_hung;
 	if (is_hung && !m->fence_error[0]) {
 		memcpy(m->fence_error, text, sizeof(text));
-		m->fence_advice =
-			"It may be waiting for the storage, so check the device and its paths "
-			"first. If they work and this fault remains, restart ringfenced.";
+		m->fence_advice = rf_is_pool(m->area_state)
+					  ? "The daemon replaces it if this continues. Check "
+					    "the LUNs and their paths."
+					  : "It may be waiting for the storage, so check the "
+					    "device and its paths "
+					    "first. If they work and this fault remains, "
+					    "restart ringfenced.";
 	} else if (!is_hung && !strcmp(m->fence_error, text)) {
 		m->fence_error[0] = 0;
 	}
 }
 
+static void request_removal(struct area_state *p, uint32_t verb, uint32_t node)
+{
+	rf_area_dispatch(p, &(struct rf_event){.kind = RF_EV_ADMIN,
+					       .admin = {.verb = verb, .node = node}});
+}
+
 /*
- * Finds a host that has left the pool and has kept a key, for the fault `leftover-key`. Repeats
- * an eviction that has missed a key on a LUN that was being added.
+ * Lets the core remove the key of a host that has left the pool or is evicted. Reports the
+ * fault `leftover-key` if the key of a host that has left stays.
  */
 static void check_leftover_keys(struct volume_state *m, const struct rf_fence_reply *r)
 {
@@ -61,30 +72,33 @@ static void check_leftover_keys(struct volume_state *m, const struct rf_fence_re
 	while ((m = rf_next_foreign_lease(m))) {
 		const ptrdiff_t i = m - p->daemon->volume_state;
 		const uint32_t node = rf_host_of_lease(m->number);
-		struct rf_event evict = {.kind = RF_EV_ADMIN,
-					 .admin = {.verb = RF_ADMIN_EVICT, .node = node}};
+		const bool has_key =
+			rf_bit_get(r->present, m->number) || r->partial_node == node;
 		struct rf_core_volume lease;
 		struct rf_core_peer peer;
-		bool has_left, was_missed;
+		bool has_left, is_evicted, is_certain;
 
 		rf_volume_core_view(m, &lease);
 		rf_core_peer(rf_node_core(p->node), node, &peer);
-		has_left = peer.state == RF_SLOT_FREE &&
-			   (rf_bit_get(r->present, m->number) || r->partial_node == node);
-		was_missed = r->partial_node == node && rf_is_host_evicted(&lease, node);
+		has_left = peer.state == RF_SLOT_FREE;
+		is_evicted = rf_is_host_evicted(&lease, node);
 		/* Without the quorum disks, this node cannot see that a host has joined. */
-		if (!(has_left || was_missed) || p->is_heartbeat_late)
+		if (!has_key || !(has_left || is_evicted) || p->is_heartbeat_late)
 			first_seen_ns[i] = 0;
 		else if (!first_seen_ns[i] || fenced_below[i] != lease.fenced_below)
 			first_seen_ns[i] = rf_loop_clock_ns();
 		fenced_below[i] = lease.fenced_below;
-		if (!first_seen_ns[i] ||
-		    rf_loop_clock_ns() - first_seen_ns[i] <= KEY_LIST_AGE_NS)
-			continue;
-		if (has_left)
+		/* Until then, the list of keys may be older than the last eviction. */
+		is_certain = first_seen_ns[i] &&
+			     rf_loop_clock_ns() - first_seen_ns[i] > KEY_LIST_AGE_NS;
+		if (has_left && is_certain)
 			p->leftover_key_node = node;
-		if (RF_RULE(EVICT_AGAIN, was_missed))
-			rf_area_dispatch(p, &evict);
+		if (is_evicted && r->partial_node == node) {
+			if (RF_RULE(EVICT_AGAIN, is_certain))
+				request_removal(p, RF_ADMIN_EVICT, node);
+		} else if (has_key && !lease.has_leader && (!is_evicted || is_certain)) {
+			request_removal(p, RF_ADMIN_REMOVE_KEY, node);
+		}
 	}
 }
 
@@ -147,11 +161,12 @@ void rf_fencer_poll_on_timer(struct rf_timer *t, uint64_t now_ns)
 	static uint64_t timing_checked_ns;
 	struct daemon *d = t->owner;
 
-	for (uint32_t i = 0; i < d->fencer_count; i++)
+	for (uint32_t i = 0; i < d->state_count; i++)
 		rf_fence_mismatch_check(&d->volume_state[i]);
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		d->volume_state[i].fence_status_overdue |= is_poll_pending[i];
 		poll_fencer(&d->volume_state[i]);
+		rf_fencers_replace_hung(d, i, fence_poll_interval_ns(d));
 	}
 	for (uint32_t i = 0; i < d->areas && now_ns - timing_checked_ns >= TIMING_CHECK_NS; i++)
 		rf_timing_monitor_check(d->area_state[i]);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starts the fencer of each volume, and restarts a fencer that has exited. */
+/* Starts the fencer of each volume and pool, and replaces a fencer that exits or hangs. */
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -27,6 +27,8 @@
  * libraries.
  */
 #define FORK_SERVER_MIN_FENCERS 8u
+/* The fencer of a pool is replaced if it does not reply for this long. */
+#define HANG_LIMIT_S 15u
 
 struct rf_fencers {
 	struct daemon *daemon;
@@ -96,7 +98,7 @@ static void reset_cache_state(struct daemon *d, uint32_t volume)
 {
 	struct volume_state *m = &d->volume_state[volume];
 
-	m->has_cache = !m->own_lease && rf_fencer_has_cache(&d->config.volume[volume]);
+	m->has_cache = rf_fencer_has_cache(&d->config.volume[volume]);
 	rf_unsafe_set(m, RF_UNSAFE_CACHE, "");
 }
 
@@ -168,6 +170,25 @@ void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume)
 	rf_fencer_shutdown(fencer);
 }
 
+void rf_fencers_replace_hung(struct daemon *d, uint32_t volume, uint64_t interval_ns)
+{
+	const struct volume_state *m = &d->volume_state[volume];
+
+	/* A new fencer would not get further during an outage of the storage. */
+	if (!rf_is_pool(m->area_state) || !m->capabilities || m->area_state->is_heartbeat_late)
+		return;
+	/* Count intervals instead of time, because a pause of the host is no hang. */
+	if (rf_fencer_count_silence(m->fencer) * interval_ns < HANG_LIMIT_S * 1000 * RF_MS_NS)
+		return;
+	rf_log(RF_LOG_ERR,
+	       "fencer volume=%s: The fencer has not responded for %u s, so the daemon "
+	       "replaces "
+	       "it. This host keeps its locks. If this repeats, check the LUNs of the pool and "
+	       "their paths.",
+	       rf_volume_config(d, volume)->name, HANG_LIMIT_S);
+	rf_fencer_kill(m->fencer);
+}
+
 bool rf_fencers_handle_exit(struct daemon *d, uint32_t volume)
 {
 	struct rf_fencers *f = d->fencers;
@@ -210,17 +231,9 @@ static void on_spawn_reply(void *ctx, const struct rf_helper_request *q, int fd[
 	rf_log(RF_LOG_WARNING, "fencer volume=%s: The fencer was restarted.", name);
 }
 
-/* The fencer of a foreign lease grants no access, so each daemon starts its own. */
-static struct rf_fencer_checkpoint *get_fencer_checkpoint(const struct daemon *d,
-							  uint32_t volume)
-{
-	return d->volume_state[volume].own_lease ? NULL
-						 : rf_restart_fencer_checkpoint(d, volume);
-}
-
 static bool has_inherited_fencer(struct daemon *d, uint32_t volume)
 {
-	const struct rf_fencer_checkpoint *checkpoint = get_fencer_checkpoint(d, volume);
+	const struct rf_fencer_checkpoint *checkpoint = rf_restart_fencer_checkpoint(d, volume);
 
 	return checkpoint && checkpoint->fd >= 0;
 }
@@ -228,13 +241,15 @@ static bool has_inherited_fencer(struct daemon *d, uint32_t volume)
 static int start_volume_fencer(struct daemon *d, uint32_t i, const struct rf_fencer_ops *from,
 			       const struct rf_helper *fork_server)
 {
+	const struct area_state *p = d->volume_state[i].area_state;
 	struct rf_fencer_ops ops = *from;
-	struct rf_fencer_checkpoint *checkpoint = get_fencer_checkpoint(d, i);
+	struct rf_fencer_checkpoint *checkpoint = rf_restart_fencer_checkpoint(d, i);
 	struct rf_fence_args a;
 	char err[512];
 	int rc;
 
 	ops.owner = d;
+	ops.foreign_leases = rf_is_pool(p) ? p->area.super.volumes - 1 : 0;
 	d->volume_state[i].fence_unavailable = true;
 	if (has_inherited_fencer(d, i))
 		return rf_fencer_resume(&d->volume_state[i].fencer, checkpoint, i, &ops)
@@ -259,11 +274,11 @@ static int start_all_fencers(struct daemon *d, const struct rf_fencer_ops *ops)
 	uint32_t missing = 0;
 	bool has_server;
 
-	for (uint32_t i = 0; i < d->fencer_count; i++)
+	for (uint32_t i = 0; i < d->config.volumes; i++)
 		missing += !has_inherited_fencer(d, i);
 	has_server = missing >= FORK_SERVER_MIN_FENCERS &&
 		     !rf_fork_server_start(&server, rf_helper_path("ringfence-fencer"));
-	for (uint32_t i = 0; i < d->fencer_count && !code; i++)
+	for (uint32_t i = 0; i < d->config.volumes && !code; i++)
 		code = start_volume_fencer(d, i, ops, has_server ? &server : NULL);
 	if (has_server)
 		rf_fork_server_stop(&server);
@@ -285,13 +300,13 @@ int rf_fencers_start(struct daemon *d, const struct rf_fencer_ops *ops)
 					      .reply = &f->spawn_rc,
 					      .reply_bytes = sizeof(f->spawn_rc),
 					      .slot = f->slot,
-					      .slots = d->fencer_count};
+					      .slots = d->config.volumes};
 	if (rf_helper_client_start(&f->client, "ringfence-start", serve_spawn_requests, d) != 0)
 		return rf_log_fatal(RF_EXIT_AGAIN,
 				    "Failed to fork the helper process ringfence-start. Check "
 				    "the memory and process limits of the service.");
 	code = start_all_fencers(d, ops);
-	for (uint32_t i = 0; i < d->fencer_count && !code; i++)
+	for (uint32_t i = 0; i < d->config.volumes && !code; i++)
 		reset_cache_state(d, i);
 	return code;
 }
@@ -299,7 +314,7 @@ int rf_fencers_start(struct daemon *d, const struct rf_fencer_ops *ops)
 void rf_fencers_attach(struct daemon *d)
 {
 	rf_helper_client_attach(&d->fencers->client, d->loop);
-	for (uint32_t i = 0; i < d->fencer_count; i++)
+	for (uint32_t i = 0; i < d->config.volumes; i++)
 		rf_fencer_attach(d->volume_state[i].fencer, d->loop);
 }
 
@@ -312,9 +327,9 @@ void rf_fencers_stop(struct daemon *d)
 	struct rf_fencers *f = d->fencers;
 
 	rf_helper_client_stop(&f->client);
-	for (uint32_t i = 0; i < d->fencer_count; i++)
+	for (uint32_t i = 0; i < d->config.volumes; i++)
 		rf_fencer_shutdown(d->volume_state[i].fencer);
-	for (uint32_t i = 0; i < d->fencer_count; i++)
+	for (uint32_t i = 0; i < d->config.volumes; i++)
 		rf_fencer_stop(d->volume_state[i].fencer);
 	free(f);
 }

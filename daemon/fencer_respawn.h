@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Starts one fencer process per volume, and restarts a fencer that has exited.
+ * Starts one fencer process per volume or pool, and restarts a fencer that has exited.
  *
  * A fork from the event loop would stall every volume. The helper process ringfence-start,
  * which is forked at startup, therefore starts the new fencer and passes its socket to the
@@ -24,7 +24,7 @@ struct rf_fence_request;
 struct rf_fencer_ops;
 
 /*
- * Starts one fencer process per volume. The quorum areas must already be open. The callbacks in
+ * Starts the fencer processes. The quorum areas must already be open. The callbacks in
  * `ops` receive the fencers' replies, with `daemon` as their first argument. Returns
  * RF_EXIT_YES, or logs the error and returns an exit code.
  */
@@ -42,6 +42,12 @@ void rf_fencers_stop(struct daemon *daemon);
  * protects the volume when this node leads it again.
  */
 void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume);
+/*
+ * Replaces the fencer of a pool if it has hung. Call this once per `interval_ns`.
+ * The fencer of a volume is left alone, because its exit
+ * would end the leadership.
+ */
+void rf_fencers_replace_hung(struct daemon *d, uint32_t volume, uint64_t interval_ns);
 /* Sends RF_FENCE_FLUSH to the fencer of a volume. Returns 0 or -errno. */
 int rf_fencers_flush(struct daemon *d, uint32_t volume, const struct rf_fence_request *request);
 /*

@@ -462,19 +462,19 @@ static int create_volume_states(struct daemon *d)
 {
 	uint32_t next_foreign = d->config.volumes;
 
-	d->fencer_count = d->config.volumes;
+	d->state_count = d->config.volumes;
 	for (uint32_t i = 0; i < d->areas; i++)
 		if (rf_is_pool(d->area_state[i]))
-			d->fencer_count += d->area_state[i]->area.super.volumes - 1;
-	if (d->fencer_count > RF_CONFIG_VOLUMES_MAX) {
+			d->state_count += d->area_state[i]->area.super.volumes - 1;
+	if (d->state_count > RF_CONFIG_VOLUMES_MAX) {
 		rf_log(RF_LOG_ERR,
 		       "The configuration has too many volumes and pools. A pool counts once "
 		       "for each of its node IDs, which gives a total of %u. The maximum is "
 		       "%u.",
-		       d->fencer_count, RF_CONFIG_VOLUMES_MAX);
+		       d->state_count, RF_CONFIG_VOLUMES_MAX);
 		return RF_EXIT_CONFIG;
 	}
-	d->volume_state = calloc(d->fencer_count, sizeof(*d->volume_state));
+	d->volume_state = calloc(d->state_count, sizeof(*d->volume_state));
 	if (!d->volume_state)
 		return rf_log_fatal(RF_EXIT_AGAIN, NO_MEMORY_TEXT);
 	for (uint32_t i = 0; i < d->config.volumes; i++) {

@@ -76,6 +76,9 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 	case RF_ADMIN_EVICT:
 		rf_eviction_force(c, e->admin.node);
 		break;
+	case RF_ADMIN_REMOVE_KEY:
+		rf_eviction_remove_key(c, e->admin.node);
+		break;
 	case RF_ADMIN_REWRITE_LOCKS:
 		rf_locks_request_rewrite(c, e->admin.node, e->admin.len);
 		break;

@@ -40,7 +40,7 @@ void rf_ballot_update(struct rf_core *c, struct volume *v)
 
 void rf_ballot_declare_open(struct volume *v, struct rf_fence_identity fence)
 {
-	rf_assert(v->role == (v->is_foreign_lease ? RF_ROLE_EXCLUDING : RF_ROLE_ACTIVE) &&
+	rf_assert((v->is_foreign_lease ? v->role == RF_ROLE_EXCLUDING : v->lease.opened) &&
 		  v->ballot.record.opened_epoch <= v->leadership.epoch);
 	v->ballot.record.opened_epoch = v->leadership.epoch;
 	v->ballot.record.fence = fence;

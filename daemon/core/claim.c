@@ -72,8 +72,6 @@ void rf_claim_on_closed(struct volume *v)
 static void learn_epoch_sector(struct rf_core *c, struct volume *v,
 			       const struct rf_claim_facts *f)
 {
-	if (f->sector_state == RF_EPOCH_RELEASED)
-		v->claim.released_epoch = f->sector_epoch;
 	if (f->sector_epoch < v->claim.epoch)
 		return;
 	if (f->sector_epoch > v->claim.epoch) {
@@ -119,6 +117,7 @@ enum rf_claim_verdict rf_claim_evaluate(struct rf_core *c, struct volume *v,
 				 f.sector_state ? RF_KIND_BALLOT : RF_KIND_EPOCH);
 	learn_epoch_sector(c, v, &f);
 	rf_declarations_learn(c, v, region);
+	rf_evidence_learn(c, v, region);
 	v->claim.instance = rf_max_u64(v->claim.instance, f.highest_instance);
 	/*
 	 * A Paxos ballot for epoch N proves that epoch N - 1 has an owner, but does not show

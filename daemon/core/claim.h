@@ -23,8 +23,6 @@ struct claim {
 	 * only an unwritten ballot of this node implies that epoch.
 	 */
 	uint64_t proven_epoch;
-	/* The last epoch that an epoch sector has shown as released, or 0. */
-	uint64_t released_epoch;
 	/*
 	 * Highest epoch that this host has seen, either at the fence or in an earlier daemon
 	 * run. If the quorum disks show a lower epoch, they were rolled back.

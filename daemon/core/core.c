@@ -32,7 +32,7 @@ static void handle_fence_event(struct rf_core *c, struct volume *v, const struct
 		if (e->fence.result != RF_FENCE_OK)
 			rf_eviction_on_failure(c, v, e->fence.error);
 		if (v->exclusion.evicting && !e->fence.is_late)
-			rf_exclusion_on_evicted(c, v, e->fence.result);
+			rf_exclusion_on_evicted(c, v, e->fence.result, e->fence.error);
 		break;
 	case RF_FENCE_FLUSH:
 		rf_cache_on_flushed(c, v, e->fence.result);
@@ -41,7 +41,7 @@ static void handle_fence_event(struct rf_core *c, struct volume *v, const struct
 		if (e->fence.epoch == 0)
 			rf_earlier_gate_on_revoked(v, e->fence.result);
 		else
-			rf_leadership_on_revoked(c, v, e->fence.epoch, e->fence.result);
+			rf_leadership_on_revoked(c, v, e);
 		break;
 	}
 }

@@ -195,7 +195,9 @@ enum rf_admin {
 	RF_ADMIN_OLD_IO_DONE = 13,
 	/* Pause, and give up all volumes because the host shuts down. A pool ignores this. */
 	RF_ADMIN_LEAVE = 14,
-	RF_ADMIN_LAST = 14,
+	/* In a pool, remove the key of the host `node` if it has left (rule EVICT_LEFT). */
+	RF_ADMIN_REMOVE_KEY = 15,
+	RF_ADMIN_LAST = 15,
 };
 
 struct rf_event {
@@ -250,6 +252,9 @@ struct rf_event {
 			 * This failure of an EVICT request follows the report of its timeout.
 			 */
 			bool is_late;
+			/* This REVOKE has succeeded, but its epoch had not fenced all devices.
+			 */
+			bool is_partial;
 		} fence;
 		struct {
 			/* Volume number, and type of the hook (enum rf_hook). */
@@ -364,7 +369,8 @@ enum rf_effect_kind {
 	 * them. Report the result with RF_EV_FENCE.
 	 */
 	RF_DO_GRANT,
-	RF_DO_LOCK, /* Report the result of a lock request. */
+	RF_DO_CONFIRM, /* Confirm the epoch to the fence. This request gets no reply. */
+	RF_DO_LOCK,    /* Report the result of a lock request. */
 	/* Stop all work under this leadership. Report completion with RF_EV_WORK_STOPPED. */
 	RF_DO_CANCEL,
 	/*
@@ -436,18 +442,13 @@ struct rf_effect {
 				uint64_t incarnation, flags, grace_ns;
 			};
 			union {
-				uint64_t deadline_ns, is_host_quiet;
+				uint64_t deadline_ns, evidence, read_ns;
 			};
-			/*
-			 * In a takeover, an epoch that has no write left (rule PR_RELEASED), or
-			 * 0.
-			 */
-			uint64_t released_epoch;
 			/*
 			 * The request answers RF_ADMIN_ADD_DEVICES, and needs no RF_EV_FENCE.
 			 */
 			bool is_for_added_devices;
-		} fence; /* Arguments of REVOKE, EVICT, GRANT and FLUSH (ringfence/fence.h). */
+		} fence; /* Arguments of a request to the fence (ringfence/fence.h). */
 		struct {
 			uint32_t volume;
 			uint64_t epoch;

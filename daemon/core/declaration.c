@@ -70,15 +70,28 @@ static bool must_publish_opening(const struct volume *v)
 	       v->exclusion.excluded_by & (RF_WAY_ABORTED | RF_WAY_EXPIRED);
 }
 
+static bool are_devices_declared(const struct volume *v)
+{
+	const struct rf_fence_identity *id = &v->local.fence.id,
+				       *declared = &v->ballot.record.fence;
+
+	return !id->device_count || (id->device_count == declared->device_count &&
+				     id->device_digest == declared->device_digest);
+}
+
+bool rf_declaration_is_confirmed(const struct rf_core *c, const struct volume *v)
+{
+	return are_devices_declared(v) &&
+	       rf_lease_confirmed_ns(c, v) >= v->declarations.stored_ns;
+}
+
 static void update_own_ballot(struct rf_core *c, struct volume *v)
 {
 	bool is_new_epoch = v->ballot.record.opened_epoch != v->leadership.epoch;
 	const struct rf_fence_identity *declared = &v->ballot.record.fence;
 	struct rf_fence_identity id = v->local.fence.id;
 	/* The device list can change during a leadership, but the declared server must not. */
-	bool is_declared = is_identity_known(declared) &&
-			   (!id.device_count || (id.device_count == declared->device_count &&
-						 id.device_digest == declared->device_digest));
+	bool is_declared = is_identity_known(declared) && are_devices_declared(v);
 
 	/* A host lease always declares its opening, which frees the locks of earlier epochs. */
 	if (v->ballot.is_lost || !(is_identity_known(&id) || (v->is_own_lease && is_new_epoch)))
@@ -89,6 +102,8 @@ static void update_own_ballot(struct rf_core *c, struct volume *v)
 		return;
 	if (is_identity_known(declared))
 		id.server = declared->server;
+	if (!are_devices_declared(v))
+		v->declarations.stored_ns = UINT64_MAX;
 	rf_ballot_declare_open(v, is_declared ? *declared : id);
 	if (is_declared && !(is_new_epoch && must_publish_opening(v)))
 		return;
@@ -155,10 +170,23 @@ static void recheck_leader(struct rf_core *c, struct volume *v)
 		rf_claim_request_read(c, v);
 }
 
+/*
+ * Return true if this node may declare its epoch as opened. A volume with reservations does so
+ * before its reconcile hook, so that a failure of the hook leaves the evidence for a successor.
+ */
+static bool may_declare_open(const struct volume *v)
+{
+	return v->role == RF_ROLE_ACTIVE ||
+	       (rf_lease_is_active(v) && v->lease.opened && !v->is_own_lease &&
+		rf_fence_has(v->local.fence.kind, RF_CAP_RESERVES_DEVICE));
+}
+
 void rf_declaration_advance(struct rf_core *c, struct volume *v)
 {
 	check_server_unchanged(c, v);
-	if (v->role == RF_ROLE_ACTIVE)
+	if (v->declarations.stored_ns == UINT64_MAX && rf_push_is_durable(c, &v->io.ballot))
+		v->declarations.stored_ns = c->now;
+	if (may_declare_open(v))
 		update_own_ballot(c, v);
 	else if (v->role == RF_ROLE_FOLLOWER && c->now >= c->heartbeat.next_ns)
 		recheck_leader(c, v);

@@ -37,6 +37,11 @@ struct declarations {
 	 * volume.
 	 */
 	uint64_t opened_epoch;
+	/*
+	 * Time at which a changed list of this node's devices was durable in its ballot; 0 = no
+	 * change, UINT64_MAX = not durable yet.
+	 */
+	uint64_t stored_ns;
 };
 
 void rf_declaration_init(const struct rf_core *c, struct volume *v, struct declaration *nodes);
@@ -54,6 +59,8 @@ void rf_declarations_forget(const struct rf_core *c, struct volume *v);
  */
 bool rf_declaration_of_leader(const struct rf_core *c, const struct volume *v,
 			      struct rf_fence *fence);
+/* Return true if a renewal has followed the declaration of this node's current devices. */
+bool rf_declaration_is_confirmed(const struct rf_core *c, const struct volume *v);
 void rf_declaration_advance(struct rf_core *c, struct volume *v);
 
 #endif

@@ -30,7 +30,7 @@ void rf_earlier_gates_begin(struct rf_core *c)
 {
 	rf_assert(c->join.stage == JOIN_REVOKE);
 	rf_each_volume (c, v)
-		v->earlier.is_revoked = false;
+		v->earlier.is_revoked = v->is_foreign_lease;
 }
 
 void rf_earlier_gate_on_revoked(struct volume *v, uint32_t result)

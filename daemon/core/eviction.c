@@ -11,7 +11,7 @@
 
 /* A fencer waits this long for the writes of a host if the array confirms no abort. */
 #define FENCE_WAIT_NS (30 * 1000 * RF_MS_NS)
-/* A fencer that waits for the array reports this at least every 7 s (RF_PR_WAIT_MS). */
+/* A fencer that waits for the array reports this within this time. */
 #define FENCE_SILENCE_NS (15 * 1000 * RF_MS_NS)
 
 static const struct volume *get_own_lease(const struct rf_core *c)
@@ -154,8 +154,33 @@ static bool is_requested_by_admin(const struct rf_core *c, const struct volume *
 	       rf_fenced_below(v) <= v->eviction.forced_epoch;
 }
 
+void rf_eviction_remove_key(struct rf_core *c, uint32_t node)
+{
+	rf_each_volume (c, v) {
+		if (!v->is_foreign_lease || rf_host_of_lease(v->number) != node ||
+		    v->role != RF_ROLE_FOLLOWER)
+			continue;
+		v->eviction.key_epoch = v->claim.epoch;
+		v->eviction.key_until_ns = c->now + 2 * c->suspect_ns;
+		rf_claim_request_read(c, v);
+	}
+}
+
+/*
+ * Return true if the host has a key although it has no write left (rule EVICT_LEFT). Any
+ * later epoch ends this, so the removal never interrupts a host that is joining again.
+ */
+static bool has_removable_key(const struct rf_core *c, const struct volume *v)
+{
+	return RF_RULE(EVICT_LEFT, c->now < v->eviction.key_until_ns) &&
+	       v->eviction.key_epoch == v->claim.epoch &&
+	       v->evidence.drained.epoch == v->claim.epoch;
+}
+
 bool rf_eviction_is_forced(const struct rf_core *c, const struct volume *v)
 {
+	if (has_removable_key(c, v))
+		return true;
 	/* The request must not interrupt an eviction by another node. */
 	return is_requested_by_admin(c, v) && (v->claim.owner == rf_host_of_lease(v->number) ||
 					       v->claim.state == RF_EPOCH_RELEASED);
@@ -164,8 +189,9 @@ bool rf_eviction_is_forced(const struct rf_core *c, const struct volume *v)
 bool rf_eviction_is_wanted(const struct rf_core *c, const struct volume *v)
 {
 	rf_assert(v->is_foreign_lease);
-	return !RF_RULE(EVICT_ON_DEMAND,
-			!v->eviction.is_needed && !is_requested_by_admin(c, v)) &&
+	return !RF_RULE(EVICT_ON_DEMAND, !v->eviction.is_needed &&
+						 !is_requested_by_admin(c, v) &&
+						 !has_removable_key(c, v)) &&
 	       rf_own_lease_epoch(c) && !rf_own_lease_has_lapsed(c);
 }
 
@@ -212,6 +238,11 @@ bool rf_eviction_awaits_fence(const struct volume *v)
 
 void rf_eviction_on_excluded(struct rf_core *c, struct volume *v)
 {
+	const bool has_left = v->eviction.key_epoch + 1 == v->leadership.epoch &&
+			      v->eviction.key_epoch &&
+			      v->evidence.drained.epoch >= v->eviction.key_epoch &&
+			      !is_requested_by_admin(c, v);
+
 	rf_assert(v->is_foreign_lease && v->role == RF_ROLE_EXCLUDING);
 	if (RF_RULE(EVICT_PROOF, rf_eviction_awaits_fence(v)))
 		return;
@@ -219,9 +250,9 @@ void rf_eviction_on_excluded(struct rf_core *c, struct volume *v)
 	rf_ballot_declare_open(v, v->ballot.record.fence);
 	rf_ballot_update(c, v);
 	rf_push(c, v, OP_BALLOT);
-	rf_emit_decision(c, v, RF_DECISION_HOST_EVICTED, rf_host_of_lease(v->number),
-			 v->leadership.epoch, v->exclusion.excluded_by,
-			 c->now - v->campaign.began_ns);
+	rf_emit_decision(c, v, has_left ? RF_DECISION_KEY_REMOVED : RF_DECISION_HOST_EVICTED,
+			 rf_host_of_lease(v->number), v->leadership.epoch,
+			 v->exclusion.excluded_by, c->now - v->campaign.began_ns);
 	rf_leadership_lose(c, v, RF_CAUSE_RESIGNED, 0);
 	/* The host can fail again at any time, so the next eviction must not be delayed. */
 	rf_holdoff_on_active(v);
@@ -231,7 +262,7 @@ void rf_eviction_on_excluded(struct rf_core *c, struct volume *v)
 void rf_eviction_on_failure(const struct rf_core *c, struct volume *v, int32_t error)
 {
 	/* A request also times out while the fencer waits, so a timeout shows nothing. */
-	if (error == EINPROGRESS) {
+	if (rf_fence_is_waiting(error)) {
 		v->eviction.waiting_ns = c->now;
 		v->eviction.failed_epoch = 0;
 	} else if (error != ETIMEDOUT && !rf_lease_is_unenforced(v)) {
@@ -257,18 +288,22 @@ void rf_eviction_ask_to_yield(struct rf_core *c, struct volume *v)
 	rf_emit_send(c, v->claim.owner, &m);
 }
 
+static bool is_fence_silent(const struct rf_core *c, const struct volume *v)
+{
+	return c->now - rf_max_u64(v->eviction.waiting_ns, v->leadership.stage_ns) >=
+	       FENCE_SILENCE_NS;
+}
+
 static bool must_yield(const struct rf_core *c, const struct volume *v)
 {
-	uint64_t working_ns = rf_max_u64(v->eviction.waiting_ns, v->leadership.stage_ns);
-
 	if (v->role != RF_ROLE_EXCLUDING)
 		return false;
 	if (v->is_own_lease)
 		return RF_RULE(HOST_YIELD,
-			       rf_eviction_awaits_fence(v) && v->exclusion.evict_retry_ns);
-	return RF_RULE(EVICT_YIELD, v->eviction.failed_epoch == v->leadership.epoch ||
-					    (rf_eviction_awaits_fence(v) &&
-					     c->now - working_ns >= FENCE_SILENCE_NS));
+			       rf_eviction_awaits_fence(v) && v->exclusion.has_failed);
+	return RF_RULE(EVICT_YIELD,
+		       v->eviction.failed_epoch == v->leadership.epoch ||
+			       (rf_eviction_awaits_fence(v) && is_fence_silent(c, v)));
 }
 
 void rf_eviction_on_query(struct rf_core *c, struct volume *v)
@@ -315,6 +350,12 @@ static void report_lapse(struct rf_core *c, struct volume *own)
 		*report_ns = UINT64_MAX;
 		rf_emit_own_decision(c, own, RF_DECISION_STORAGE_LOST, 0, 0);
 	}
+}
+
+bool rf_eviction_is_stuck(const struct rf_core *c, const struct volume *v)
+{
+	return is_fence_silent(c, v) ||
+	       c->now - v->leadership.stage_ns >= 2 * c->suspect_ns + 3 * FENCE_WAIT_NS;
 }
 
 /* Give up an epoch whose exclusion cannot complete, so that another node can claim. */

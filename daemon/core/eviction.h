@@ -11,6 +11,8 @@ struct eviction {
 	bool is_needed; /* A lock request of this node is waiting for the host. */
 	/* An administrator has requested the eviction of this epoch, until this time. */
 	uint64_t forced_epoch, forced_until_ns;
+	/* The host had a key at the array in this epoch. The report counts until this time. */
+	uint64_t key_epoch, key_until_ns;
 	/* Time at which this node won the epoch of its last completed eviction; 0 = never. */
 	uint64_t claimed_ns;
 	uint64_t queried_ns; /* Time of the last lock query to the host. */
@@ -49,6 +51,9 @@ void rf_eviction_on_renewal(struct rf_core *c);
 
 void rf_eviction_set_needed(struct volume *v, bool is_needed);
 void rf_eviction_force(struct rf_core *c, uint32_t node);
+/* Record that the array lists a key of `node`, and remove it if that host has left. */
+void rf_eviction_remove_key(struct rf_core *c, uint32_t node);
+/* Return true if the eviction needs no suspicion, no prevotes and no end of a maintenance. */
 bool rf_eviction_is_forced(const struct rf_core *c, const struct volume *v);
 /* Return true if this node may campaign for the lease once its host is suspected. */
 bool rf_eviction_is_wanted(const struct rf_core *c, const struct volume *v);
@@ -61,6 +66,8 @@ bool rf_eviction_is_host_alive(const struct rf_core *c, const struct volume *v,
 			       uint64_t since_ns);
 /* Return true if a fence at the storage has not yet confirmed the claimed epoch. */
 bool rf_eviction_awaits_fence(const struct volume *v);
+/* Return true if the fence of a volume is silent, or has waited longer than an abort takes. */
+bool rf_eviction_is_stuck(const struct rf_core *c, const struct volume *v);
 /* Ask the node that is evicting the host to give up its epoch if its fence is failing. */
 void rf_eviction_ask_to_yield(struct rf_core *c, struct volume *v);
 /* Answer a node that is waiting for this lease. */

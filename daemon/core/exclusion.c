@@ -28,7 +28,9 @@ void rf_epoch_sector_update(struct rf_core *c, struct volume *v, uint32_t state)
 			       .incarnation = c->incarnation,
 			       .unix_ns = c->unix_ns,
 			       .owner = c->me,
-			       .state = state};
+			       .state = state,
+			       .drained =
+				       state == RF_EPOCH_RELEASED && rf_evidence_is_drained(v)};
 	rf_epoch_encode(record, &c->super.id, v->number, r);
 	rf_push_update(c, v, OP_EPOCH, 0, record);
 }
@@ -108,7 +110,7 @@ void rf_exclusion_on_region(struct rf_core *c, struct volume *v, const struct di
 		rf_leadership_on_superseded(c, v);
 	} else if (verdict == RF_CLAIM_UNREADABLE) {
 		rf_op_back_off_reads(c, v);
-	} else {
+	} else if (op->submitted_ns >= v->exclusion.evicted_ns) {
 		v->exclusion.fresh_region |= DISK_BIT(op->disk);
 	}
 }
@@ -350,18 +352,49 @@ void rf_exclusion_on_closed(struct rf_core *c, struct volume *v, uint32_t node, 
 }
 
 /*
+ * Repeat an EVICT request for which the fence is waiting. The interval grows with the wait, so
+ * that it adds little to a short one.
+ */
+static void poll_waiting_fence(struct rf_core *c, struct volume *v)
+{
+	struct exclusion *x = &v->exclusion;
+	const uint64_t waited_ns = c->now - x->phase2_ns;
+
+	x->evict_retry_ns = c->now + rf_min_u64(waited_ns / 32 + 2 * RF_MS_NS, c->hb_ns);
+	if (c->now < x->recheck_ns)
+		return;
+	x->recheck_ns = c->now + c->hb_ns;
+	rf_claim_request_read(c, v);
+}
+
+/*
  * Handle the result of an eviction at the array or NBD server. Only the result OK counts as
  * fencing (rule PROVEN).
  */
-void rf_exclusion_on_evicted(struct rf_core *c, struct volume *v, uint32_t result)
+void rf_exclusion_on_evicted(struct rf_core *c, struct volume *v, uint32_t result,
+			     int32_t error)
 {
-	v->exclusion.evicting = false;
+	struct exclusion *x = &v->exclusion;
+
+	x->evicting = false;
 	if (v->role != RF_ROLE_EXCLUDING)
 		return;
 	if (!RF_RULE(PROVEN, result != RF_FENCE_OK)) {
-		v->exclusion.evicted = true;
+		x->evicted = true;
+		/* A leader reads the claim region again when it obtains its first lease. */
+		if (RF_RULE(EVICT_LAST_READ, v->is_foreign_lease)) {
+			x->evicted_ns = c->now;
+			x->fresh_region = 0;
+		}
 		return;
 	}
+	if (rf_fence_is_waiting(error)) {
+		x->errors = 0;
+		poll_waiting_fence(c, v);
+		return;
+	}
+	x->has_failed = true;
+	x->errors += error != ETIMEDOUT;
 	v->exclusion.evict_retry_ns = c->now + c->hb_ns;
 	rf_emit_own_decision(c, v, RF_DECISION_EVICT_FAILED, result, 0);
 	/*
@@ -395,7 +428,7 @@ static void request_eviction(struct rf_core *c, struct volume *v)
 	if (!rf_push_is_durable(c, &v->io.sector) || !rf_cache_is_flushed(v))
 		return;
 	v->exclusion.evicting = true;
-	rf_emit_fence(c, RF_DO_EVICT, v, v->is_foreign_lease && is_host_quiet(v));
+	rf_evidence_send_evict(c, v, v->is_foreign_lease && is_host_quiet(v));
 }
 
 /*
@@ -515,6 +548,22 @@ static void poll_open_nodes(struct rf_core *c, struct volume *v)
 			rf_peer_read_slot(c, j);
 }
 
+/* Return true if this node may not open its epoch yet, because only EVICT registers it. */
+static bool awaits_registration(const struct volume *v)
+{
+	return rf_eviction_awaits_fence(v) &&
+	       (v->is_own_lease || rf_fence_has(v->local.fence.kind, RF_CAP_RESERVES_DEVICE));
+}
+
+/* Give up a volume that this node cannot reserve, so that another node can try. */
+static void limit_registration(struct rf_core *c, struct volume *v)
+{
+	if (!RF_RULE(REGISTER_LIMIT, v->exclusion.errors > 1 || rf_eviction_is_stuck(c, v)))
+		return;
+	rf_emit_own_decision(c, v, RF_DECISION_GATE_FAILED, RF_FENCE_EVICT, RF_FENCE_FAILED);
+	rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
+}
+
 void rf_exclusion_advance(struct rf_core *c, struct volume *v)
 {
 	rf_push(c, v, OP_EPOCH);
@@ -540,8 +589,11 @@ void rf_exclusion_advance(struct rf_core *c, struct volume *v)
 		rf_eviction_on_excluded(c, v);
 		return;
 	}
-	if (RF_RULE(HOST_REGISTER, v->is_own_lease && rf_eviction_awaits_fence(v)))
+	if (RF_RULE(HOST_REGISTER, awaits_registration(v))) {
+		if (!v->is_own_lease)
+			limit_registration(c, v);
 		return;
+	}
 	rf_emit_own_decision(c, v, RF_DECISION_EXCLUDED, v->exclusion.excluded_by,
 			     c->now - v->leadership.stage_ns);
 	rf_leadership_on_excluded(c, v);

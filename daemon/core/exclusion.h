@@ -58,6 +58,8 @@ struct exclusion {
 	 */
 	uint8_t fresh_slots, fresh_region;
 	bool evicting, evicted;
+	bool has_failed; /* An EVICT request has failed or timed out. A wait is no failure. */
+	uint32_t errors; /* Number of consecutive EVICT requests that have returned an error. */
 	/* Union of the RF_WAY_* methods by which the other nodes were fenced. */
 	uint32_t excluded_by;
 	/*
@@ -66,6 +68,8 @@ struct exclusion {
 	 */
 	uint32_t blocker;
 	uint64_t phase2_ns, poll_ns, evict_retry_ns;
+	uint64_t evicted_ns; /* For a foreign lease, the time of the fence's proof; 0 = none. */
+	uint64_t recheck_ns; /* Time of the next read of the claim while the fence waits. */
 };
 
 void rf_exclusion_init(struct volume *v, struct node_exclusion *nodes);
@@ -78,7 +82,8 @@ void rf_exclusion_on_region(struct rf_core *c, struct volume *v, const struct di
 			    const uint8_t *region);
 void rf_exclusion_on_peer_slot(struct rf_core *c, uint32_t node, const struct rf_slot *s);
 void rf_exclusion_on_closed(struct rf_core *c, struct volume *v, uint32_t node, uint64_t epoch);
-void rf_exclusion_on_evicted(struct rf_core *c, struct volume *v, uint32_t result);
+void rf_exclusion_on_evicted(struct rf_core *c, struct volume *v, uint32_t result,
+			     int32_t error);
 void rf_exclusion_discard_disk(struct volume *v, uint32_t disk);
 /*
  * If a takeover of the volume failed because this node could not fence another node, this node

@@ -34,7 +34,7 @@ uint32_t rf_core_effects_max(const struct rf_core_config *cfg)
 	const size_t lock_effects = 2 * RF_CORE_LOCK_REQUESTS +
 				    get_arena_bytes(cfg) / sizeof(struct rf_wire_lock_query);
 
-	return count_ops(cfg) + 512 + 22 * s->volumes + 4 * s->id.nodes +
+	return count_ops(cfg) + 512 + 24 * s->volumes + 4 * s->id.nodes +
 	       (rf_super_is_pool(s) ? (uint32_t)lock_effects : 0);
 }
 

@@ -199,6 +199,11 @@ bool rf_cause_is_voluntary(enum rf_cause cause)
 
 static void revoke_epoch(struct rf_core *c, struct volume *v)
 {
+	/* The epoch of an eviction has admitted no write. */
+	if (v->is_foreign_lease) {
+		v->closing.drained = v->closing.has_no_write_left = true;
+		return;
+	}
 	v->closing.revoking = true;
 	rf_emit_fence(c, RF_DO_REVOKE, v, 0);
 }
@@ -285,15 +290,18 @@ void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause
  * STALE both prove that all writes of this epoch have drained (rule DRAIN). STALE means that
  * the fence has already switched to a newer epoch.
  */
-void rf_leadership_on_revoked(struct rf_core *c, struct volume *v, uint64_t epoch,
-			      uint32_t result)
+void rf_leadership_on_revoked(struct rf_core *c, struct volume *v, const struct rf_event *e)
 {
+	const uint64_t epoch = e->fence.epoch;
+	const uint32_t result = e->fence.result;
 	struct closing *closing = &v->closing;
 
 	if (v->role != RF_ROLE_CLOSING || epoch != v->leadership.epoch || closing->drained)
 		return;
 	closing->revoking = false;
 	closing->drained = result == RF_FENCE_OK || result == RF_FENCE_STALE;
+	closing->has_no_write_left =
+		result == RF_FENCE_OK && !e->fence.is_partial && rf_evidence_revoke_drains(v);
 	if (closing->drained)
 		rf_emit_decision(c, v, RF_DECISION_DRAINED, c->me, epoch,
 				 c->now - closing->since_ns, 0);

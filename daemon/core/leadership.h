@@ -31,6 +31,7 @@ struct closing {
 	uint32_t cause;       /* Why the leadership is ending (RF_CAUSE_*). */
 	uint32_t handover_to; /* ID of the handover target; 0 = none. */
 	bool revoking, drained, cancelled, work_stopped, undrained_logged;
+	bool has_no_write_left; /* The revoke has also drained all devices of the volume. */
 	bool work_started; /* Hooks or client programs may have run under this leadership. */
 	/* Bitmap of the `demote` and `lost` hooks that are still running. */
 	uint8_t hooks;
@@ -79,8 +80,7 @@ void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause
  * it.
  */
 bool rf_cause_is_voluntary(enum rf_cause cause);
-void rf_leadership_on_revoked(struct rf_core *c, struct volume *v, uint64_t epoch,
-			      uint32_t result);
+void rf_leadership_on_revoked(struct rf_core *c, struct volume *v, const struct rf_event *e);
 void rf_leadership_report_drain(struct rf_core *c, struct volume *v, bool is_drained);
 /*
  * Set or clear the health flag that reports that the writes of a previous daemon run have not

@@ -118,6 +118,9 @@ static void send_grant(struct rf_core *c, struct volume *v)
 	if (l->opened && !(v->local.can & RF_FENCE_CAN_DEADLINE) &&
 	    (!l->needs_regrant || !v->local.can))
 		return;
+	if (RF_RULE(ADD_DECLARED,
+		    l->opened && v->is_own_lease && !rf_declaration_is_confirmed(c, v)))
+		return;
 	rf_assert(rf_lease_is_active(v) && l->deadline_ns <= c->now + c->lease_ns);
 	l->granting = true;
 	l->needs_regrant = false;
@@ -132,17 +135,33 @@ void rf_lease_add_devices(struct rf_core *c, const struct volume *v)
 	if (v->role != RF_ROLE_ACTIVE || v->claim.epoch != v->leadership.epoch ||
 	    RF_RULE(ADD_DEVICES, v->lease.deadline_ns <= c->now))
 		return;
-	/* A GRANT never registers the host of a pool (rule PR_POOL_RESUME). */
-	e = v->is_own_lease ? rf_emit_fence(c, RF_DO_EVICT, v, 0)
-			    : rf_emit_fence(c, RF_DO_GRANT, v, v->lease.deadline_ns);
+	/*
+	 * Only EVICT registers a host. A former leader of a volume may have had the devices,
+	 * but the opening of a host lease has ended all earlier writes under that lease.
+	 */
+	e = rf_emit_fence(c, RF_DO_EVICT, v, 0);
+	e->fence.evidence = v->leadership.epoch << RF_FENCE_OPENED_SHIFT |
+			    (v->is_own_lease ? RF_FENCE_DRAINED : 0);
 	e->fence.is_for_added_devices = true;
 	rf_emit_own_decision(c, v, RF_DECISION_ADD_DEVICES, 0, 0);
+}
+
+uint64_t rf_lease_confirmed_ns(const struct rf_core *c, const struct volume *v)
+{
+	return rf_majority_value(v->lease.renewed_ns, c->disks);
+}
+
+static void send_confirmation(struct rf_core *c, const struct volume *v)
+{
+	if (v->local.can & RF_FENCE_CAN_CONFIRM)
+		rf_emit_fence(c, RF_DO_CONFIRM, v, 0)->fence.read_ns =
+			RF_RULE(CONFIRM_READ, true) ? rf_lease_confirmed_ns(c, v) : c->now;
 }
 
 static void extend_lease(struct rf_core *c, struct volume *v, uint64_t begun_ns)
 {
 	struct lease *l = &v->lease;
-	uint64_t deadline = rf_majority_value(l->renewed_ns, c->disks);
+	uint64_t deadline = rf_lease_confirmed_ns(c, v);
 	int64_t margin = (int64_t)(l->deadline_ns - c->now);
 
 	if (!deadline)
@@ -167,8 +186,10 @@ static void extend_lease(struct rf_core *c, struct volume *v, uint64_t begun_ns)
 	l->deadline_ns = deadline;
 	l->hold_logged = false;
 	rf_cache_set_deadline(c, v);
-	if (rf_lease_is_active(v))
-		send_grant(c, v);
+	if (!rf_lease_is_active(v))
+		return;
+	send_confirmation(c, v);
+	send_grant(c, v);
 }
 
 /*

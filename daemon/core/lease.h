@@ -62,6 +62,12 @@ bool rf_lease_is_renewed(const struct volume *v);
  */
 bool rf_lease_is_unenforced(const struct volume *v);
 
+/*
+ * Return the start of the last renewal, or 0. Reads that were submitted at or after that time
+ * have shown no newer epoch on a majority of the disks.
+ */
+uint64_t rf_lease_confirmed_ns(const struct rf_core *c, const struct volume *v);
+
 void rf_lease_reset(struct volume *v);
 void rf_lease_restore(const struct rf_core *c, struct volume *v, uint64_t deadline_ns);
 void rf_lease_open(struct rf_core *c, struct volume *v);
@@ -74,7 +80,7 @@ void rf_lease_on_closing(struct volume *v);
 /* End the leadership because the fence has started to block writes without a request. */
 void rf_lease_on_fence_closed(struct rf_core *c, struct volume *v, uint64_t epoch,
 			      uint32_t result);
-/* Request write access to the devices that a reload adds, if the lease is valid. */
+/* Register this host on the devices that a reload adds, if the lease is valid. */
 void rf_lease_add_devices(struct rf_core *c, const struct volume *v);
 void rf_lease_advance(struct rf_core *c, struct volume *v);
 

@@ -29,6 +29,7 @@
 #include "disk_ops.h"
 #include "earlier_gates.h"
 #include "eviction.h"
+#include "evidence.h"
 #include "exclusion.h"
 #include "failure_detector.h"
 #include "heartbeat.h"
@@ -96,10 +97,11 @@ struct volume {
 	struct ballot ballot;           /* ballot.c */
 
 	/* These members hold the state of this node's leadership of the volume. */
-	enum rf_role role;             /* leadership.c */
-	struct leadership leadership;  /* leadership.c */
-	struct stop stop;              /* stop.c */
-	struct closing closing;        /* leadership.c */
+	enum rf_role role;            /* leadership.c */
+	struct leadership leadership; /* leadership.c */
+	struct stop stop;             /* stop.c */
+	struct closing closing;       /* leadership.c */
+	struct evidence evidence;
 	struct exclusion exclusion;    /* exclusion.c */
 	struct rf_epoch sector_record; /* exclusion.c */
 	struct lease lease;            /* lease.c */

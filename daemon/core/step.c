@@ -43,14 +43,14 @@ void rf_step_set_scope(struct rf_core *c, struct volume *v)
 
 /*
  * Return true if the queued action `e` must be dropped because this node has lost the
- * leadership since queuing it. This applies to requests for write access, to requests to
+ * leadership since queuing it. This applies to grants, to confirmations, to requests to
  * fence the old leader, and to the orderly stop.
  */
 static bool is_effect_withdrawn(const struct rf_core *c, const struct rf_effect *e)
 {
 	if (e->kind == RF_DO_STOP)
 		return !rf_owns_epoch(&c->volume[e->stop.volume]);
-	return (e->kind == RF_DO_GRANT || e->kind == RF_DO_EVICT) &&
+	return (e->kind == RF_DO_GRANT || e->kind == RF_DO_EVICT || e->kind == RF_DO_CONFIRM) &&
 	       !rf_owns_epoch(&c->volume[e->fence.volume]);
 }
 
@@ -163,23 +163,6 @@ void rf_emit_exit_message(struct rf_core *c, enum rf_exit_message which, const s
 	emit_message(c, RF_DO_EXIT_MESSAGE, 0, which, m);
 }
 
-/*
- * Return the previous epoch if this node is taking over from a leader that released it with a
- * closed gate. Only a gate proves that all writes have completed and that no other can follow.
- */
-static uint64_t get_drained_epoch(const struct rf_core *c, const struct volume *v)
-{
-	const struct rf_history *h = &v->leadership.history;
-	uint32_t kind = rf_fence_kinds_get(&c->peer[h->prev_owner].fenced, v->number);
-
-	if ((v->role != RF_ROLE_EXCLUDING && v->role != RF_ROLE_OPENING) || !h->prev_owner ||
-	    h->prev_epoch != v->claim.released_epoch)
-		return 0;
-	return rf_fence_has(kind, RF_CAP_RESERVES_DEVICE) && rf_fence_has(kind, RF_CAP_DRAINS)
-		       ? h->prev_epoch
-		       : 0;
-}
-
 struct rf_effect *rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind,
 				const struct volume *v, uint64_t deadline_ns)
 {
@@ -192,7 +175,6 @@ struct rf_effect *rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind,
 	e->fence.epoch = v->leadership.epoch;
 	e->fence.incarnation = incarnation;
 	e->fence.deadline_ns = deadline_ns;
-	e->fence.released_epoch = get_drained_epoch(c, v);
 	return e;
 }
 

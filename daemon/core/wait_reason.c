@@ -62,12 +62,12 @@ static void explain_exclusion(const struct rf_core *c, const struct volume *v,
 		}
 	}
 	/*
-	 * A new leader waits for a previous leader to be fenced, for its own registration in a
-	 * pool, or for the disk reads that show which nodes need fencing.
+	 * A new leader waits for a previous leader to be fenced, for its own registration at
+	 * the array, or for the disk reads that show which nodes need fencing.
 	 */
 	if (w->node)
 		w->reason = RF_WAIT_EXCLUSION;
-	else if (v->is_own_lease && !v->exclusion.evicted &&
+	else if (!v->is_foreign_lease && !v->exclusion.evicted &&
 		 (v->exclusion.evicting || v->exclusion.evict_retry_ns))
 		w->reason = RF_WAIT_FENCE; /* See rule HOST_REGISTER. */
 	else

@@ -170,17 +170,9 @@ static void describe_leaderless(struct rf_fault_report *r, const struct volume_s
 						     "the volume as its leader.");
 }
 
-/* Return the volume, or the lease of a pool, whose fencer fails. Return NULL if none does. */
-static const struct volume_state *find_failing_fence(const struct volume_state *m)
-{
-	while (m && !m->fence_error[0] && !m->fence_status_overdue)
-		m = rf_next_foreign_lease(m);
-	return m;
-}
-
 static bool is_fence_failing(const struct volume_state *m)
 {
-	return find_failing_fence(m);
+	return m->fence_error[0] || m->fence_status_overdue;
 }
 
 static void describe_fence_failure(struct rf_fault_report *r, const struct volume_state *m)
@@ -188,8 +180,6 @@ static void describe_fence_failure(struct rf_fault_report *r, const struct volum
 	const struct rf_config_volume *v = rf_config_of(m);
 	const char *uri = rf_config_setting(v, "uri");
 
-	if (is_fence_failing(m))
-		m = find_failing_fence(m);
 	set_report_device(r, *uri ? uri : v->device);
 	if (m->fence_error[0])
 		snprintf(r->text, sizeof(r->text), "%.*s. %c%s",

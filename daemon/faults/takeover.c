@@ -45,10 +45,11 @@ static uint64_t get_error_limit_ns(const struct area_state *p)
 	return MAX(p->area.super.timing.suspect_ms, ERROR_MIN_MS) * RF_MS_NS;
 }
 
-/* Return the time after which all waits of a working fence have ended. */
+/* Return the time for which a working fence may wait, first for another abort and then for its
+ * own. */
 static uint64_t get_wait_limit_ns(const struct area_state *p)
 {
-	uint64_t ms = (uint64_t)RF_ARRAY_ABORT_MS + p->area.super.timing.grace_ms;
+	uint64_t ms = 2ull * RF_ARRAY_ABORT_MS + p->area.super.timing.grace_ms;
 
 	return ms * RF_MS_NS + 2 * get_error_limit_ns(p);
 }
@@ -86,7 +87,7 @@ static void record_failure(struct volume_state *m, const struct rf_fence_reply *
 	if (r->error != ETIMEDOUT || !f->has_cause)
 		snprintf(f->text, sizeof(f->text), "%s", r->text);
 	f->has_cause |= r->error != ETIMEDOUT;
-	if (r->error == EINPROGRESS || r->error == EAGAIN) {
+	if (rf_fence_is_waiting(r->error)) {
 		f->error_since_ns = 0;
 	} else if (r->error != ETIMEDOUT) {
 		f->error_since_ns = f->error_since_ns ?: f->last_ns;

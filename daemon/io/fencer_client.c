@@ -17,6 +17,7 @@
 #include "ringfence/claim.h"
 #include "ringfence/error.h"
 
+/* A fencer can have this many pending requests, and one more for each foreign lease. */
 #define PENDING_REQUESTS_MAX 16u
 #define STOP_TIMEOUT_MS 4000
 /*
@@ -38,7 +39,6 @@ struct rf_fencer {
 	struct rf_loop *loop;
 	struct rf_op op;
 	struct rf_timer timer;
-	struct pending_request pending[PENDING_REQUESTS_MAX];
 	uint64_t next_id;
 	uint32_t volume;
 	pid_t pid; /* Process ID if the fencer is a child of the daemon, otherwise 0. */
@@ -47,13 +47,30 @@ struct rf_fencer {
 	bool is_outdated; /* The fencer belongs to another ringfence version. */
 	/* The fencer's entry in the restart checkpoint, or NULL. */
 	struct rf_fencer_checkpoint *checkpoint;
+	bool is_silent; /* The fencer has sent nothing since a request that needs a reply. */
+	uint32_t silent_checks; /* Calls of rf_fencer_count_silence() since then. */
+	uint32_t pending_max;
+	struct pending_request pending[];
 };
+
+static struct rf_fencer *allocate_fencer(const struct rf_fencer_ops *ops, uint32_t volume)
+{
+	const uint32_t pending_max = PENDING_REQUESTS_MAX + ops->foreign_leases;
+	struct rf_fencer *f = calloc(1, sizeof(*f) + pending_max * sizeof(*f->pending));
+
+	if (f) {
+		f->ops = *ops;
+		f->volume = volume;
+		f->pending_max = pending_max;
+	}
+	return f;
+}
 
 int rf_fencer_start(struct rf_fencer **fencer, const struct rf_helper *fork_server,
 		    char *const *argv, uint32_t volume, const struct rf_fencer_ops *ops,
 		    char *err, size_t n)
 {
-	struct rf_fencer *f = calloc(1, sizeof(*f));
+	struct rf_fencer *f = allocate_fencer(ops, volume);
 	int pair[2], rc;
 
 	if (!f || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0) {
@@ -63,8 +80,6 @@ int rf_fencer_start(struct rf_fencer **fencer, const struct rf_helper *fork_serv
 		free(f);
 		return rc;
 	}
-	f->ops = *ops;
-	f->volume = volume;
 	f->fd = pair[0];
 	f->pidfd = -1;
 	f->next_id = RF_FENCE_SHUT_ID + 1;
@@ -87,21 +102,16 @@ int rf_fencer_start(struct rf_fencer **fencer, const struct rf_helper *fork_serv
 int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_checkpoint *checkpoint,
 		     uint32_t volume, const struct rf_fencer_ops *ops)
 {
-	struct rf_fencer *f = calloc(1, sizeof(*f));
+	struct rf_fencer *f = allocate_fencer(ops, volume);
 
 	if (!f)
 		return -ENOMEM;
-	*f = (struct rf_fencer){.ops = *ops,
-				.volume = volume,
-				.fd = checkpoint->fd,
-				.pidfd = checkpoint->pidfd,
-				.checkpoint = checkpoint,
-				.is_outdated = checkpoint->hello.epoch != CHECKPOINT_VERSION,
-				/*
-				 * Use the clock as the first request ID, so that it exceeds
-				 * every ID that the previous daemon sent to this fencer.
-				 */
-				.next_id = rf_loop_clock_ns()};
+	f->fd = checkpoint->fd;
+	f->pidfd = checkpoint->pidfd;
+	f->checkpoint = checkpoint;
+	f->is_outdated = checkpoint->hello.epoch != CHECKPOINT_VERSION;
+	/* Count from the clock, so that no ID of the previous daemon is used again. */
+	f->next_id = rf_loop_clock_ns();
 	*fencer = f;
 	return 0;
 }
@@ -130,7 +140,7 @@ static void arm_request_timeout(struct rf_fencer *f)
 {
 	uint64_t at = 0;
 
-	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX; i++)
+	for (uint32_t i = 0; i < f->pending_max; i++)
 		if (f->pending[i].id && (!at || f->pending[i].deadline_ns < at))
 			at = f->pending[i].deadline_ns;
 	rf_loop_set_timer(f->loop, &f->timer, at);
@@ -155,7 +165,7 @@ static void on_fencer_timeout(struct rf_timer *t, uint64_t now_ns)
 {
 	struct rf_fencer *f = t->owner;
 
-	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX; i++)
+	for (uint32_t i = 0; i < f->pending_max; i++)
 		if (f->pending[i].id && f->pending[i].deadline_ns <= now_ns)
 			fail_fencer_request(f, &f->pending[i], ETIMEDOUT,
 					    "the request to the fencer timed out");
@@ -170,19 +180,20 @@ int rf_fencer_send_request(struct rf_fencer *f, const struct rf_fence_request *r
 
 	if (f->fd < 0)
 		return -EPIPE;
-	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX && !a; i++)
+	for (uint32_t i = 0; i < f->pending_max && !a; i++)
 		if (!f->pending[i].id)
 			a = &f->pending[i];
 	if (!a)
 		return -EAGAIN;
 	r.magic = RF_FENCE_MAGIC;
-	r.id = f->next_id++;
+	r.id = f->next_id++ * RF_VOLUMES_MAX + r.volume;
 	if (send(f->fd, &r, sizeof(r), MSG_DONTWAIT | MSG_NOSIGNAL) != (ssize_t)sizeof(r))
 		return errno == EAGAIN ? -EAGAIN : -EPIPE;
 	*a = (struct pending_request){.id = r.id,
 				      .deadline_ns = rf_loop_clock_ns() + timeout_ns,
 				      .epoch = r.epoch,
 				      .verb = r.verb};
+	f->is_silent |= r.verb != RF_FENCE_FLUSH;
 	arm_request_timeout(f);
 	return 0;
 }
@@ -200,6 +211,8 @@ static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 {
 	bool expected = false;
 
+	f->is_silent = false;
+	f->silent_checks = 0;
 	if (!r->verb)
 		r->driver[sizeof(r->driver) - 1] = 0;
 	r->text[sizeof(r->text) - 1] = 0;
@@ -219,7 +232,7 @@ static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 			f->ops.on_failure(f->ops.owner, f->volume, r->driver, r->text);
 		return;
 	}
-	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX; i++)
+	for (uint32_t i = 0; i < f->pending_max; i++)
 		if (f->pending[i].id == r->id && f->pending[i].verb == r->verb) {
 			/*
 			 * The daemon matches a fencer's reply to its request by epoch, so copy
@@ -252,7 +265,7 @@ static void handle_fencer_exit(struct rf_fencer *f)
 	f->fd = -1;
 	rf_fencer_set_checkpoint(f, f->checkpoint);
 	f->ops.on_exit(f->ops.owner, f->volume);
-	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX; i++)
+	for (uint32_t i = 0; i < f->pending_max; i++)
 		if (f->pending[i].id)
 			fail_fencer_request(f, &f->pending[i], EPIPE, "the fencer exited");
 	arm_request_timeout(f);
@@ -302,7 +315,8 @@ void rf_fencer_adopt(struct rf_fencer *f, int fd, int pidfd)
 		close(f->pidfd);
 	f->pidfd = pidfd;
 	f->fd = fd;
-	f->is_outdated = false;
+	f->is_outdated = f->is_silent = false;
+	f->silent_checks = 0;
 	fcntl(fd, F_SETFL, O_NONBLOCK);
 	rf_fencer_set_checkpoint(f, f->checkpoint);
 	rf_loop_poll(f->loop, &f->op, fd);
@@ -321,6 +335,21 @@ void rf_fencer_shutdown(struct rf_fencer *f)
 		/* close() is not enough, because io_uring may still hold a reference to the
 		 * socket. */
 		shutdown(f->fd, SHUT_RDWR);
+}
+
+uint32_t rf_fencer_count_silence(struct rf_fencer *f)
+{
+	return f->fd >= 0 && f->is_silent ? f->silent_checks++ : 0;
+}
+
+void rf_fencer_kill(struct rf_fencer *f)
+{
+	if (f->pid)
+		kill(f->pid, SIGKILL);
+	else
+		pidfd_send_signal(f->pidfd, SIGKILL, NULL, 0);
+	/* A thread in uninterruptible sleep would keep the fencer's end of the socket open. */
+	rf_fencer_shutdown(f);
 }
 
 void rf_fencer_stop(struct rf_fencer *f)

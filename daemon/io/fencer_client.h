@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The daemon's interface to a fencer (ringfence/fence.h), the process that operates the fence
- * of one volume.
+ * of one volume or pool.
  *
  * - A fencer may block, so each request has a timeout after which it is reported as failed.
  * - A late confirmation that writes are blocked (RF_FENCE_REVOKE) is still delivered, because
@@ -24,6 +24,8 @@ struct rf_fencer;
 
 struct rf_fencer_ops {
 	void *owner;
+	uint32_t foreign_leases; /* The number of other hosts that the fencer of a pool evicts.
+				  */
 	/*
 	 * Delivers a message from the fencer, normally the reply to a request. If `verb` is 0,
 	 * the message is an unsolicited report that the gate device has started to reject
@@ -99,6 +101,12 @@ void rf_fencer_attach(struct rf_fencer *fencer, struct rf_loop *loop);
  */
 int rf_fencer_send_request(struct rf_fencer *fencer, const struct rf_fence_request *request,
 			   uint64_t timeout_ns);
+/* Returns the field `volume` of the request that `reply` answers, even after its timeout. */
+static inline uint32_t rf_fencer_request_volume(const struct rf_fence_reply *reply)
+{
+	return (uint32_t)(reply->id % RF_VOLUMES_MAX);
+}
+
 /* Sends a request that needs no reply and may be lost. */
 void rf_fencer_send_hint(struct rf_fencer *fencer, const struct rf_fence_request *request);
 /*
@@ -106,6 +114,13 @@ void rf_fencer_send_hint(struct rf_fencer *fencer, const struct rf_fence_request
  * devices to writes and exits.
  */
 void rf_fencer_shutdown(struct rf_fencer *fencer);
+/*
+ * Returns the number of whole intervals between calls in which the fencer has owed a reply and
+ * has sent nothing. A flush does not count, because it may take any time.
+ */
+uint32_t rf_fencer_count_silence(struct rf_fencer *fencer);
+/* Kills the fencer without waiting. on_exit follows, even if the process is still blocked. */
+void rf_fencer_kill(struct rf_fencer *fencer);
 /* Shuts the fencer down, waits up to 4 s for its exit, kills it if necessary, and frees the
  * client. The event loop must have stopped. */
 void rf_fencer_stop(struct rf_fencer *fencer);

@@ -106,8 +106,7 @@ static enum rf_consent run_preflight_checks(struct daemon *d, const struct rf_co
 			    "Failed to read the current quorum area. Check the quorum disks "
 			    "with `ringfence verify`");
 	if (rf_super_is_pool(&r->new_area.store.super) &&
-	    d->fencer_count + r->new_area.store.super.volumes -
-			    r->old_area.store.super.volumes >
+	    d->state_count + r->new_area.store.super.volumes - r->old_area.store.super.volumes >
 		    RF_CONFIG_VOLUMES_MAX)
 		return NACK(s, RF_CONSENT_NO_CONFIG,
 			    "The volumes and the node IDs of all pools would exceed the limit "

@@ -37,6 +37,9 @@ static void dispatch_capabilities(struct volume_state *m)
 
 		id.server = m->fence.id.server;
 		m->fence.id = id;
+		m->fence.kind = m->own_lease->fence.kind;
+		m->capabilities = m->own_lease->capabilities;
+		m->fence_unavailable = m->own_lease->fence_unavailable;
 		m->fence.device_digests = m->area_state->lun_digest;
 	}
 

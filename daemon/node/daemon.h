@@ -151,7 +151,8 @@ struct rf_takeover_record {
 
 /* The runtime state of one configured volume. */
 struct volume_state {
-	struct rf_fencer *fencer;
+	struct rf_fencer
+		*fencer; /* NULL for a foreign lease, which uses that of `own_lease`. */
 	struct area_state *area_state;
 	uint32_t number;
 	/* For a foreign lease, the state of the own lease in the same pool. Otherwise NULL. */
@@ -312,7 +313,7 @@ struct daemon {
 	uint8_t silent_paths[RF_AREAS_MAX];
 	/* One element per configured volume, followed by one per foreign lease. */
 	struct volume_state *volume_state;
-	uint32_t fencer_count; /* The length of volume_state. Each element has one fencer. */
+	uint32_t state_count; /* The length of volume_state. */
 	uint64_t received, rejected[RF_REJECT_COUNT];
 	bool memory_locked, realtime, leaving;
 	/* The daemon can reach systemd, whose units use the control socket of this daemon. */
@@ -375,7 +376,7 @@ static inline struct volume_state *rf_host_lease(const struct area_state *p, uin
 
 /*
  * Return the foreign lease that follows `m` in its pool, or NULL. A loop that starts with a
- * configured volume visits every fencer of that volume or pool.
+ * configured volume visits that volume, or every lease of that pool.
  */
 static inline struct volume_state *rf_next_foreign_lease(const struct volume_state *m)
 {

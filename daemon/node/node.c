@@ -71,10 +71,11 @@ const struct rf_core *rf_node_core(const struct rf_node *n)
 
 static uint32_t effect_fence_verb(enum rf_effect_kind kind)
 {
-	return kind == RF_DO_REVOKE  ? RF_FENCE_REVOKE
-	       : kind == RF_DO_EVICT ? RF_FENCE_EVICT
-	       : kind == RF_DO_FLUSH ? RF_FENCE_FLUSH
-				     : RF_FENCE_GRANT;
+	return kind == RF_DO_REVOKE    ? RF_FENCE_REVOKE
+	       : kind == RF_DO_EVICT   ? RF_FENCE_EVICT
+	       : kind == RF_DO_CONFIRM ? RF_FENCE_CONFIRM
+	       : kind == RF_DO_FLUSH   ? RF_FENCE_FLUSH
+				       : RF_FENCE_GRANT;
 }
 
 /*
@@ -98,6 +99,7 @@ static int apply_effect(struct rf_node *n, const struct rf_effect *e)
 	case RF_DO_REVOKE:
 	case RF_DO_EVICT:
 	case RF_DO_GRANT:
+	case RF_DO_CONFIRM:
 	case RF_DO_FLUSH:
 		return n->ops.fence(ctx, effect_fence_verb(e->kind), e);
 	case RF_DO_HALT:
@@ -147,7 +149,7 @@ static void queue_failure_event(struct rf_node *n, const struct rf_effect *e,
 	 */
 	if (e->kind == RF_DO_SEND || e->kind == RF_DO_EXIT_MESSAGE ||
 	    e->kind == RF_DO_DECISION || e->kind == RF_DO_HALT || e->kind == RF_DO_CANCEL ||
-	    (e->kind == RF_DO_FLUSH && e->fence.deadline_ns))
+	    e->kind == RF_DO_CONFIRM || (e->kind == RF_DO_FLUSH && e->fence.deadline_ns))
 		return;
 	rf_assert(n->failed_count < n->failed_max);
 	ev = &n->failed[n->failed_count++];

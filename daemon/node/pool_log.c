@@ -10,6 +10,8 @@
 /* The faults node-silent and unsafe-fence report the same warnings once for the whole pool. */
 static bool is_routine_for_foreign_lease(uint32_t code)
 {
+	if (code == RF_DECISION_KEY_REMOVED)
+		return false;
 	return rf_decision_level(code) == 'd' || rf_decision_level(code) == 'i' ||
 	       code == RF_DECISION_LOSING || code == RF_DECISION_SUPERSEDED ||
 	       code == RF_DECISION_SUSPECT || code == RF_DECISION_FENCE_DIFFERS;
@@ -67,7 +69,8 @@ bool rf_log_pool_decision(const struct area_state *p, const struct rf_decision *
 	const char *message = find_pool_message(s->code, is_foreign);
 	char lease[RF_NAME_BYTES + 12];
 
-	if (is_foreign && s->code != RF_DECISION_HOST_EVICTED) {
+	if (is_foreign && s->code != RF_DECISION_HOST_EVICTED &&
+	    s->code != RF_DECISION_KEY_REMOVED) {
 		snprintf(lease, sizeof(lease), "%s.%u", name, rf_host_of_lease(s->volume));
 		name = lease;
 	}

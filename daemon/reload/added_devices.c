@@ -6,6 +6,10 @@
 #include "added_devices.h"
 #include "daemon/lib/format/timing.h"
 
+/* An EVICT request for which the fencer waits is repeated at this interval. */
+#define RETRY_NS (50 * RF_MS_NS)
+#define NO_LEASE_TEXT "This host has no valid lease. Check the quorum disks, and reload again"
+
 /* A reload handles one volume at a time, so all its fencers share one client. */
 static struct {
 	struct rf_fencer *fencer;
@@ -13,6 +17,8 @@ static struct {
 	uint64_t epoch;              /* The epoch that the core has granted; 0 = none yet. */
 	struct rf_fence_reply outcome;
 	int outcome_fd;
+	struct rf_fence_request evict;
+	struct rf_timer retry;
 } added;
 
 static void finish_fencing(uint32_t result, const char *text)
@@ -26,8 +32,10 @@ void rf_added_devices_send(const struct rf_fence_request *request)
 {
 	uint64_t grace_ms = added.volume->area_state->area.super.timing.grace_ms;
 
-	if (request->verb != RF_FENCE_FLUSH)
+	if (request->verb == RF_FENCE_EVICT) {
 		added.epoch = request->epoch;
+		added.evict = *request;
+	}
 	if (rf_fencer_send_request(added.fencer, request,
 				   (RF_ADDED_DEVICES_WAIT_MS + grace_ms) * RF_MS_NS))
 		rf_fencer_shutdown(added.fencer);
@@ -51,6 +59,19 @@ static void on_added_hello(void *owner, uint32_t volume, const struct rf_fence_r
 		finish_fencing(RF_FENCE_OK, "");
 }
 
+/* The fence of an epoch that has ended must not go on to remove keys. */
+static void repeat_eviction(struct rf_timer *t, uint64_t now_ns)
+{
+	(void)t;
+	(void)now_ns;
+	if (!added.volume || !added.epoch)
+		return;
+	if (added.volume->role == RF_ROLE_ACTIVE && added.volume->epoch == added.epoch)
+		rf_added_devices_send(&added.evict);
+	else
+		finish_fencing(RF_FENCE_FAILED, NO_LEASE_TEXT);
+}
+
 static void on_added_reply(void *owner, uint32_t volume, const struct rf_fence_reply *r)
 {
 	struct rf_event e = {.kind = RF_EV_ADMIN, .admin.verb = RF_ADMIN_ADD_DEVICES};
@@ -59,6 +80,13 @@ static void on_added_reply(void *owner, uint32_t volume, const struct rf_fence_r
 	(void)volume;
 	if (!added.volume || !r->verb || !r->id)
 		return;
+	if (r->verb == RF_FENCE_EVICT && r->result != RF_FENCE_OK &&
+	    rf_fence_is_waiting(r->error)) {
+		added.retry.fire = repeat_eviction;
+		rf_loop_set_timer(((struct daemon *)owner)->loop, &added.retry,
+				  rf_loop_clock_ns() + RETRY_NS);
+		return;
+	}
 	/* For a FLUSH, BUSY means success with a mounted filesystem. */
 	if (r->result != RF_FENCE_OK && !(is_flush && r->result == RF_FENCE_BUSY)) {
 		finish_fencing(r->result, r->text);
@@ -70,10 +98,7 @@ static void on_added_reply(void *owner, uint32_t volume, const struct rf_fence_r
 		e.admin.volume = added.volume->number;
 		rf_area_dispatch(added.volume->area_state, &e);
 		if (!added.epoch)
-			finish_fencing(
-				RF_FENCE_FAILED,
-				"This host has no valid lease. Check the quorum disks, and "
-				"reload again");
+			finish_fencing(RF_FENCE_FAILED, NO_LEASE_TEXT);
 	}
 }
 

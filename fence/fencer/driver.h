@@ -125,7 +125,7 @@ RF_DRIVERS(RF_DRIVER_DECLARE)
  * returns true.
  */
 bool rf_fencer_has_urgent_request(void);
-/* Return true if any request is queued. Drivers use this to interrupt background work. */
+/* Return true if a request other than CONFIRM is queued, which interrupts background work. */
 bool rf_fencer_has_request(void);
 
 /* Return the monotonic clock in milliseconds, for timeouts. */

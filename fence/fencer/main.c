@@ -17,7 +17,7 @@
 
 #include "daemon/lib/sys/fork_server.h"
 #include "fence/fencer/cache/flusher.h"
-#include "fence/fencer/chain/chain.h"
+#include "fence/fencer/gate/local.h"
 #include "fence/fencer/reservation/removal.h"
 #include "driver.h"
 #include "requests.h"
@@ -39,9 +39,6 @@ static uint32_t sent_caps;
  * `sent_identity` holds the ID of the fence's device or NBD server, as last sent to the daemon.
  */
 static uint64_t sent_identity;
-/* True in a child of a chain. The thread that flushes the page cache exists only in its parent.
- */
-static bool is_chain_method;
 
 static struct rf_fence_reply make_driver_reply(const struct rf_driver *d)
 {
@@ -126,7 +123,7 @@ static void serve_request(const struct rf_driver *d, void *state,
 {
 	struct rf_fence_reply r = make_driver_reply(d);
 
-	if (!is_chain_method && rf_flusher_handle_request(request))
+	if (rf_flusher_handle_request(request))
 		return;
 	if (request->verb == RF_FENCE_EXPECT) {
 		if (d->expect)
@@ -202,9 +199,7 @@ static void print_fencer_usage(FILE *f)
 		RF_FENCE_FD);
 	for (i = 0; i < sizeof(drivers) / sizeof(*drivers); i++)
 		fputs(drivers[i]->help, f);
-	fputs("  chain                Combine several drivers, in the given order\n"
-	      "    driver=NAME        Add a driver, followed by its parameters\n"
-	      "\nwith any driver:\n"
+	fputs("\nwith any driver:\n"
 	      "    cache=PATH         Flush the page cache of this device between epochs\n",
 	      f);
 	fputs("\noptions:\n"
@@ -212,6 +207,8 @@ static void print_fencer_usage(FILE *f)
 	      "  --detach             Remove the gate device given by name= and exit\n"
 	      "  --examine            Test the fence and exit (for driver reservation, give\n"
 	      "                       device=PATH and try=no|idle|always|STEP)\n"
+	      "  --map ACTION NAME [DEVICE]\n"
+	      "                       Create, close or remove the map of a service and exit\n"
 	      "  --release            Remove the volume's reservation and keys, and exit\n"
 	      "  --help               Show this help\n"
 	      "  --version            Show the version\n",
@@ -226,18 +223,6 @@ static const struct rf_driver *find_driver(const char *name)
 		if (!strcmp(drivers[i]->name, name))
 			return drivers[i];
 	return NULL;
-}
-
-static int run_chain_method(char **argv)
-{
-	const struct rf_driver *d = find_driver(argv[1]);
-
-	if (!d) {
-		print_fencer_usage(stderr);
-		return 2;
-	}
-	is_chain_method = true;
-	return rf_command_line_replace(argv) ? 1 : run_driver(d, argv + 2);
 }
 
 static bool has_daemon_socket(void)
@@ -349,11 +334,20 @@ static int run_manual_command(const struct rf_driver *d, const struct manual_com
 	return errno_to_exit_code(rc);
 }
 
+static int run_map_command(char *const *args)
+{
+	struct rf_fence_reply r = {0};
+	int rc = rf_linear_gate_command(args, &r);
+
+	if (rc)
+		fprintf(stderr, "%s\n", r.text);
+	return errno_to_exit_code(rc);
+}
+
 static int run_fencer(int argc, char **argv)
 {
 	const struct manual_command *command = find_manual_command(argc, argv);
 	const struct rf_driver *d;
-	bool chain;
 	int rc;
 
 	if (argc == 2 && !strcmp(argv[1], "--help")) {
@@ -364,15 +358,16 @@ static int run_fencer(int argc, char **argv)
 		puts("ringfence-fencer " RF_VERSION);
 		return 0;
 	}
+	if (argc > 1 && !strcmp(argv[1], "--map"))
+		return run_map_command(argv + 2);
 	argv += command != NULL;
 	argc -= command != NULL;
-	chain = argc >= 2 && !strcmp(argv[1], "chain");
 	d = argc >= 2 ? find_driver(argv[1]) : NULL;
-	if (!d && !chain) {
+	if (!d) {
 		print_fencer_usage(stderr);
 		return 2;
 	}
-	if (command && d)
+	if (command)
 		return run_manual_command(d, command, argv + 2);
 	if (!has_daemon_socket()) {
 		fprintf(stderr,
@@ -395,8 +390,7 @@ static int run_fencer(int argc, char **argv)
 			rf_error_text(-rc));
 		return 1;
 	}
-	rf_chain_set_method_main(run_chain_method);
-	rc = chain ? rf_chain_run(argv + 2) : run_driver(d, argv + 2);
+	rc = run_driver(d, argv + 2);
 	rf_flusher_stop();
 	return rc;
 }

@@ -18,7 +18,7 @@
 #define PARAMS_MAX 64u
 #define DEVICE_PARAM "device="
 #define MISSING_PARAM "missing-devices="
-#define POOL_PARAM "pool-host="
+#define POOL_PARAM "pool=1"
 #define CAPABILITY_MASK ((1u << RF_FENCE_HOLDS_SHIFT) - 1)
 
 struct device_instance {
@@ -288,6 +288,7 @@ static void copy_device_reply(const struct multi_device *all, unsigned i,
  * - STALE (a newer epoch exists), for any request but REVOKE
  * - an error that forbids this node to lead with any fence (rf_error_forbids_leading())
  * - any other error
+ * - a wait during an EVICT request, which must not hide the error of another device
  * - STALE for a REVOKE request, which still proves that the device has no write in flight
  * - success
  */
@@ -297,6 +298,8 @@ static unsigned get_reply_severity(uint32_t verb, const struct rf_fence_reply *r
 		return 0;
 	if (r->result == RF_FENCE_STALE)
 		return verb == RF_FENCE_REVOKE ? 1 : 4;
+	if (verb == RF_FENCE_EVICT && rf_fence_is_waiting(r->error))
+		return 1;
 	return rf_error_forbids_leading(r->error) ? 3 : 2;
 }
 
@@ -400,9 +403,21 @@ static bool prepare_device(void *arg, unsigned i)
 	return !pass->has_failed;
 }
 
+/* With missing-devices=, an epoch may have been opened before it had fenced every device. */
+static struct rf_fence_request limit_evidence(const struct multi_device *all,
+					      const struct rf_fence_request *request)
+{
+	struct rf_fence_request limited = *request;
+
+	if (request->verb == RF_FENCE_EVICT && all->missing_max)
+		limited.evidence &= ~(uint64_t)RF_FENCE_FOLLOWS;
+	return limited;
+}
+
 bool rf_multi_device_prepare(void *state, const struct rf_fence_request *request)
 {
-	struct device_pass pass = {.all = state, .request = request};
+	const struct rf_fence_request limited = limit_evidence(state, request);
+	struct device_pass pass = {.all = state, .request = &limited};
 
 	if (pass.all->driver->prepare)
 		visit_devices(&pass, prepare_device);
@@ -453,10 +468,12 @@ void rf_multi_device_serve(void *state, const struct rf_fence_request *request,
 			   struct rf_fence_reply *reply)
 {
 	struct multi_device *all = state;
-	struct device_pass pass = {.all = all, .request = request};
-	bool is_new_epoch =
-		(request->verb == RF_FENCE_GRANT || request->verb == RF_FENCE_EVICT) &&
-		request->epoch != all->granted_epoch;
+	const struct rf_fence_request limited = limit_evidence(all, request);
+	struct device_pass pass = {.all = all, .request = &limited};
+	/* In a pool, the epoch of an EVICT request can belong to the lease of another host. */
+	bool is_new_epoch = (request->verb == RF_FENCE_GRANT ||
+			     (request->verb == RF_FENCE_EVICT && !all->is_pool)) &&
+			    request->epoch != all->granted_epoch;
 
 	for (unsigned i = 0; i < all->count; i++)
 		all->device[i].has_reply = false;
@@ -465,6 +482,10 @@ void rf_multi_device_serve(void *state, const struct rf_fence_request *request,
 		grant_all_devices(&pass, reply);
 		return;
 	}
+	/* A revoke forgets which devices the epoch has not fenced, so report them first. */
+	if (all->missing_max && request->verb == RF_FENCE_REVOKE && all->granted_epoch &&
+	    request->epoch == all->granted_epoch)
+		report_present_devices(all, reply);
 	if (request->verb == RF_FENCE_REVOKE || is_new_epoch)
 		set_granted_epoch(all, 0);
 	if (all->count > 1)

@@ -9,18 +9,45 @@
 #include "driver.h"
 #include "requests.h"
 
-#define QUEUE_MAX 32u
+/* The queue has room for one eviction of each host of a pool. */
+#define QUEUE_MAX (32u + RF_NODES_MAX)
 
 static struct request_queue {
 	struct rf_fence_request request[QUEUE_MAX];
 	unsigned count;
 	bool at_eof; /* The daemon has closed the socket. */
+	rf_request_taker take;
+	void *take_ctx;
 } queue;
+
+void rf_requests_divert(rf_request_taker take, void *ctx)
+{
+	queue.take = take;
+	queue.take_ctx = ctx;
+}
 
 static bool is_valid_request(const struct rf_fence_request *r, ssize_t bytes)
 {
 	return bytes == (ssize_t)sizeof(*r) && r->magic == RF_FENCE_MAGIC &&
 	       r->verb >= RF_FENCE_GRANT && r->verb <= RF_FENCE_CONFIRM;
+}
+
+static void remove_request(unsigned i)
+{
+	queue.count--;
+	memmove(queue.request + i, queue.request + i + 1,
+		(queue.count - i) * sizeof(*queue.request));
+}
+
+/* A confirmation replaces a queued one, so that confirmations cannot fill the queue. */
+static void enqueue(const struct rf_fence_request *r)
+{
+	for (unsigned i = 0; r->verb == RF_FENCE_CONFIRM && i < queue.count; i++)
+		if (queue.request[i].verb == RF_FENCE_CONFIRM) {
+			remove_request(i);
+			break;
+		}
+	queue.request[queue.count++] = *r;
 }
 
 /*
@@ -40,13 +67,13 @@ static bool receive_request(int flags)
 		queue.at_eof = true;
 		return false;
 	}
-	if (is_valid_request(&r, n))
-		queue.request[queue.count++] = r;
-	else
+	if (!is_valid_request(&r, n))
 		fprintf(stderr,
 			"ringfence-fencer: Ignored an invalid request of %zd bytes. Check that "
 			"ringfenced and ringfence-fencer are from the same release.\n",
 			n);
+	else if (!queue.take || !queue.take(queue.take_ctx, &r))
+		enqueue(&r);
 	return true;
 }
 
@@ -68,7 +95,8 @@ bool rf_fencer_has_urgent_request(void)
 
 bool rf_fencer_has_request(void)
 {
-	return rf_fencer_has_urgent_request() || queue.count;
+	return rf_fencer_has_urgent_request() || queue.count > 1 ||
+	       (queue.count && queue.request[0].verb != RF_FENCE_CONFIRM);
 }
 
 void rf_requests_send_reply(const struct rf_fence_reply *reply)
@@ -88,8 +116,7 @@ bool rf_requests_dequeue(struct rf_fence_request *r)
 	if (!queue.count)
 		return false;
 	*r = queue.request[0];
-	queue.count--;
-	memmove(queue.request, queue.request + 1, queue.count * sizeof(*r));
+	remove_request(0);
 	return true;
 }
 

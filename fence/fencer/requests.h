@@ -16,4 +16,9 @@ bool rf_requests_dequeue(struct rf_fence_request *r);
 bool rf_requests_at_eof(void);
 void rf_requests_send_reply(const struct rf_fence_reply *reply);
 
+/* Returns true if it takes over the request and its reply. It must not block. */
+typedef bool (*rf_request_taker)(void *ctx, const struct rf_fence_request *request);
+/* Offer each request to `take` as soon as it is received, even while a driver is busy. */
+void rf_requests_divert(rf_request_taker take, void *ctx);
+
 #endif

@@ -29,6 +29,7 @@
 #ifndef RINGFENCE_FENCE_H
 #define RINGFENCE_FENCE_H
 
+#include <linux/errno.h>
 #include <linux/types.h>
 
 #include "limits.h"
@@ -76,8 +77,8 @@ enum rf_fence_verb {
 	 * there. A leader keeps its write access. The request reuses two fields:
 	 *
 	 * - `deadline_ns` holds the new area's grace period for writes in flight.
-	 * - `epoch` holds two timeouts in milliseconds for the chain driver, which tries
-	 *   several fences. The upper 32 bits are for GRANT, and the lower 32 bits are for
+	 * - `epoch` holds two timeouts in milliseconds for an inherited fencer of 0.4.0
+	 *   with several fences. The upper 32 bits are for GRANT, and the lower 32 bits are for
 	 *   EVICT.
 	 */
 	RF_FENCE_MOVE = 7,
@@ -124,8 +125,8 @@ enum rf_fence_verb {
 /* The previous epoch was opened, so its owner had ended all older writes on this device. */
 #define RF_FENCE_FOLLOWS 0x4u
 /*
- * Every node that could have written in an older epoch has shown that its gate or host lease is
- * closed and drained. A repeated request can gain this flag.
+ * No write of an older epoch is left, because every node that could have written one was fenced
+ * or has closed and drained its gate or host lease. A repeated request can gain this flag.
  */
 #define RF_FENCE_DRAINED 0x8u
 /* The bits above the flags hold the last epoch that is known to have been opened, or 0. */
@@ -157,6 +158,12 @@ enum rf_fence_result {
 	 */
 	RF_FENCE_BUSY = 5,
 };
+
+/* Returns 1 if a failed EVICT request only waits for the storage, and is to be repeated. */
+static inline int rf_fence_is_waiting(__s32 error)
+{
+	return error == EINPROGRESS || error == EAGAIN;
+}
 
 /*
  * The following flags are the capabilities of a driver. The fencer reports them to the daemon
@@ -305,8 +312,8 @@ struct rf_fence_reply {
 	__u32 can;    /* Capabilities of the driver (RF_FENCE_CAN_*). */
 	union {
 		__u32 in_flight; /* Number of writes still in flight after a failed REVOKE. */
-		/* For GRANT and STATUS with the parameter missing-devices=, the number of bits
-		 * in `present`. */
+		/* For GRANT, REVOKE and STATUS with the parameter missing-devices=, the number
+		 * of bits in `present`. */
 		__u32 device_count;
 		/* For STATUS in a pool, a node with a key on only some devices; 0 = none. */
 		__u32 partial_node;
@@ -327,10 +334,7 @@ struct rf_fence_reply {
 	/* Number of rejected writes, indexed by enum rf_fence_refusal. */
 	__u64 refused_by[RF_FENCE_REFUSED_COUNT];
 	union {
-		/*
-		 * If several fences are configured as a chain, the name of the fence driver
-		 * that is in use. This field is set in the fencer's status packet (HELLO).
-		 */
+		/* The name of the driver, in the fencer's status packet (HELLO). */
 		char driver[16];
 		/* Bit i is set if device i responds and, on a leader, is fenced. See
 		 * `device_count`. In the STATUS reply for a node's own host lease, bit i is set

@@ -465,7 +465,9 @@ struct rf_disk_epoch {
 	__le32 owner; /* ID of the node that owns the epoch; 0 with RF_EPOCH_NONE. */
 	__le32 state; /* State of the epoch (RF_EPOCH_*). */
 	__le64 unix_ns;
-	__u8 reserved[412];
+	/* 1 if the epoch is released and no write of it or of an earlier epoch is left. */
+	__le32 drained;
+	__u8 reserved[408];
 	__le32 crc;
 } __attribute__((packed));
 

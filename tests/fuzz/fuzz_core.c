@@ -147,6 +147,12 @@ static void record_effect(struct fuzz_state *w, const struct rf_effect *e)
 	case RF_DO_HALT:
 		w->halted = true;
 		break;
+	case RF_DO_CONFIRM:
+		require(e->fence.epoch > w->revoked[e->fence.volume],
+			"no confirmation after a revoke");
+		require(e->fence.read_ns <= w->now_ns,
+			"the confirming read has been submitted");
+		break;
 	case RF_DO_LOCK:
 	case RF_DO_CANCEL:
 	case RF_DO_FLUSH:

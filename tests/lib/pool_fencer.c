@@ -192,17 +192,17 @@ static uint32_t read_extra_flags(void)
 int main(int argc, char **argv)
 {
 	struct rf_fence_reply r = {.magic = RF_FENCE_MAGIC,
-				   .can = RF_FENCE_CAN_EVICT | RF_FENCE_AT_RESERVATION,
+				   .can = RF_FENCE_CAN_EVICT | RF_FENCE_CAN_CONFIRM |
+					  RF_FENCE_AT_RESERVATION,
 				   .driver = "reservation"};
 	struct rf_fence_request q;
+	bool is_pool = false;
 
 	for (int i = 1; i < argc; i++)
 		if (!strncmp(argv[i], "device=", 7))
 			devices[device_count++] = argv[i] + 7;
-		else if (!strncmp(argv[i], "pool-host=", 10))
-			host = (unsigned)atoi(argv[i] + 10);
-		else if (!strncmp(argv[i], "pool-self=", 10))
-			self = (unsigned)atoi(argv[i] + 10);
+		else
+			is_pool |= !strcmp(argv[i], "pool=1");
 	r.can |= read_extra_flags();
 	snprintf(r.text, sizeof(r.text), "%s",
 		 r.can & RF_FENCE_DEFECT ? "The array has a defect" : "");
@@ -211,6 +211,8 @@ int main(int argc, char **argv)
 			if (read(DAEMON_FD, &q, sizeof(q)) <= 0)
 				return 0;
 		} while (!q.id);
+		host = is_pool ? q.volume + 1 : 0;
+		self = is_pool ? q.node : 0;
 		r = (struct rf_fence_reply){
 			.magic = RF_FENCE_MAGIC, .verb = q.verb, .id = q.id, .epoch = q.epoch};
 		if ((q.verb == RF_FENCE_EVICT || q.verb == RF_FENCE_GRANT) &&

@@ -34,8 +34,7 @@ static void pool_is_the_own_lease(void **state)
 	assert_string_equal(rf_config_record_name(&config, pool, name), "p.2");
 	rf_fence_args_add_driver(&args, &config, pool, rf_driver_facts("reservation"), &area,
 				 4);
-	assert_string_equal(args.argv[args.count - 2], "pool-host=5");
-	assert_string_equal(args.argv[args.count - 1], "pool-self=2");
+	assert_string_equal(args.argv[args.count - 1], "pool=1");
 }
 
 static void invalid_pools_are_rejected(void **state)

@@ -306,7 +306,7 @@ static bool run_job_in_lane(void *ctx, unsigned i)
 /* The alarm ends this test if the lanes do not overlap or if a lane misses a completion. */
 static void pool_status_shows_a_key_on_one_device(void **state)
 {
-	static char *const params[] = {"device=/a", "device=/b", "pool-host=1", NULL};
+	static char *const params[] = {"device=/a", "device=/b", "pool=1", NULL};
 	char err[100];
 
 	(void)state;

@@ -46,8 +46,6 @@ void rf_fence_args_add_driver(struct rf_fence_args *a, const struct rf_config *c
 	rf_fence_args_add(a, "area=%s", rf_uuid_hex(rf_super_origin(area)));
 	rf_fence_args_add(a, "volume=%u", number);
 	rf_fence_args_add(a, "node=%u", c->node);
-	if (rf_super_is_pool(area)) {
-		rf_fence_args_add(a, "pool-host=%u", rf_host_of_lease(number));
-		rf_fence_args_add(a, "pool-self=%u", c->node);
-	}
+	if (rf_super_is_pool(area))
+		rf_fence_args_add(a, "pool=1");
 }

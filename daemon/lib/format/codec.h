@@ -140,7 +140,7 @@ struct rf_volume_desc {
 
 struct rf_epoch {
 	uint64_t seq, epoch, incarnation, unix_ns;
-	uint32_t owner, state;
+	uint32_t owner, state, drained;
 };
 
 /*

@@ -163,6 +163,7 @@ static const struct rf_field epoch_fields[] = {
 	E(owner, UINT),
 	E(state, EPOCH_STATE),
 	F(rf_disk_epoch, unix_ns, rf_epoch, unix_ns, "written", UNIX_NS),
+	E(drained, UINT),
 	N(rf_disk_epoch, reserved, "reserved", RESERVED),
 	{0},
 };

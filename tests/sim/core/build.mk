@@ -25,6 +25,7 @@ RF_SIM_SOURCES := \
 	tests/sim/core/operator.c \
 	tests/sim/core/oracle.c \
 	tests/sim/core/oracle_epoch.c \
+	tests/sim/core/oracle_evidence.c \
 	tests/sim/core/oracle_fence.c \
 	tests/sim/core/oracle_liveness.c \
 	tests/sim/core/oracle_state.c \

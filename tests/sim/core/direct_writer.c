@@ -195,11 +195,13 @@ void direct_describe_fence(struct sim *w, struct host *h)
 		struct rf_event e = {
 			.kind = RF_EV_CAPABILITIES,
 			.can = {.volume = v,
-				.can = is_reserved
-					       ? RF_FENCE_CAN_EVICT | RF_FENCE_AT_RESERVATION
-					       : 0,
+				.can = is_reserved ? RF_FENCE_CAN_EVICT | RF_FENCE_CAN_CONFIRM |
+							     RF_FENCE_AT_RESERVATION
+						   : 0,
 				.fence.kind =
 					is_reserved ? RF_FENCED_RESERVATION : RF_FENCED_EXPIRY,
+				.fence.id = {.device_count = is_reserved,
+					     .device_digest = is_reserved},
 				.has_cache = true}};
 
 		host_event(w, h, &e);
@@ -234,15 +236,19 @@ void direct_set_deadline(struct sim *w, struct host *h, uint32_t volume, uint64_
 		make_pass(w, h, volume);
 }
 
-/* Gives the reservation to this host, which also aborts the writes of the previous holder. */
-static uint32_t register_host(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch)
+/* Only EVICT takes the reservation, which also aborts the writes of the previous holder. */
+static uint32_t serve_reservation(struct sim *w, struct host *h, uint32_t volume,
+				  const struct fence_request *r)
 {
 	struct target *lun = &w->target[volume];
 
-	if (epoch < lun->epoch)
+	if (r->epoch < lun->epoch)
 		return RF_FENCE_STALE;
-	lun->epoch = epoch;
+	if (r->verb == RF_FENCE_GRANT && (lun->epoch != r->epoch || lun->node != h->id))
+		return RF_FENCE_FAILED;
+	lun->epoch = r->epoch;
 	lun->node = h->id;
+	oracle_evidence_served(w, h, volume, r->verb, r->epoch);
 	return RF_FENCE_OK;
 }
 
@@ -257,7 +263,7 @@ bool direct_serve(struct sim *w, struct host *h, uint32_t volume, const struct f
 	if (w->mix.direct != DIRECT_RESERVATION || r->verb == RF_FENCE_REVOKE)
 		return false;
 	fence_reply(w, h, r->run_id, volume, r->verb, r->epoch,
-		    register_host(w, h, volume, r->epoch));
+		    serve_reservation(w, h, volume, r));
 	return true;
 }
 

@@ -227,8 +227,11 @@ static void execute_fence_request(struct sim *w, struct host *h, uint32_t volume
 				  const struct fence_request *r)
 {
 	if (w->pool) {
-		fence_reply(w, h, r->run_id, volume, r->verb, r->epoch,
-			    pool_serve_fence(w, h, volume, r));
+		const uint32_t result = pool_serve_fence(w, h, volume, r);
+
+		if (result == RF_FENCE_OK)
+			oracle_evidence_served(w, h, volume, r->verb, r->epoch);
+		fence_reply(w, h, r->run_id, volume, r->verb, r->epoch, result);
 		return;
 	}
 	if (direct_serve(w, h, volume, r))
@@ -257,7 +260,9 @@ static void serve_fence_request(struct sim *w, struct host *h, uint32_t volume,
 {
 	struct fence_request late = *r;
 
-	if (w->phase != PHASE_FAULTS || !rng_ppm(&w->rng, w->mix.fence_fail_ppm)) {
+	if (w->phase != PHASE_FAULTS ||
+	    (w->mix.fails_only_evictions && r->verb != RF_FENCE_EVICT) ||
+	    !rng_ppm(&w->rng, w->mix.fence_fail_ppm)) {
 		execute_fence_request(w, h, volume, r);
 		return;
 	}
@@ -321,6 +326,9 @@ int fence_submit(struct sim *w, struct host *h, uint32_t verb, const struct rf_e
 		.deadline_ns = e->fence.deadline_ns,
 	};
 
+	oracle_evidence_submit(w, h, verb, e);
+	if (verb == RF_FENCE_CONFIRM)
+		return 0;
 	if (verb == RF_FENCE_FLUSH && r.deadline_ns) {
 		if (!w->pool)
 			direct_set_deadline(w, h, e->fence.volume, r.deadline_ns);

@@ -332,7 +332,7 @@ static void end_daemon(struct sim *w, struct host *h)
 	h->alive = h->joined = false;
 	h->paused_until = 0;
 	for (uint32_t v = 0; v < w->super.volumes; v++)
-		if (!outlived)
+		if (!outlived && (!w->pool || v == rf_host_lease_of(h->id)))
 			gate_orphan(w, h, v);
 	if (w->pool)
 		pool_drop_requests(w, h);

@@ -27,6 +27,7 @@ void oracle_free(struct sim *w)
 	free(o->vote);
 	free(o->ballot);
 	free(o->claim);
+	free(o->fence);
 	free(o->paused);
 	free(o->duplicate_since);
 	free(o->resumed);
@@ -52,6 +53,7 @@ static void alloc_oracles(struct sim *w)
 	o->vote = alloc_array((size_t)h * v, sizeof(*o->vote));
 	o->ballot = alloc_array((size_t)h * v, sizeof(*o->ballot));
 	o->claim = alloc_array((size_t)h * v, sizeof(*o->claim));
+	o->fence = alloc_array((size_t)h * v, sizeof(*o->fence));
 	o->paused = alloc_array(h, sizeof(*o->paused));
 	o->duplicate_since = alloc_array(h, sizeof(*o->duplicate_since));
 	o->resumed = alloc_array(h, sizeof(*o->resumed));
@@ -204,6 +206,7 @@ void oracle_decision(struct sim *w, struct host *h, const struct rf_decision *d)
 		return;
 	oracle_epoch_decision(w, h, d);
 	oracle_fence_decision(w, h, d);
+	oracle_evidence_decision(w, h, d);
 	oracle_state_decision(w, h, d);
 	oracle_live_decision(w, h, d);
 	oracle_stop_decision(w, h, d);

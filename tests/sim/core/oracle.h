@@ -72,17 +72,28 @@ struct holdoff {
 	uint64_t extra_until;
 };
 
+/* Records what a host's fencer was asked and has done for a volume. */
+struct fence_seen {
+	/* These are the last epochs of an EVICT request and of each successful operation. */
+	uint64_t requested, proven, granted, revoked;
+	uint32_t proven_luns;
+	/* A successor sent its EVICT during this epoch, at this time on the host's clock. */
+	uint64_t overtaken, overtaken_ns;
+	bool is_proof_late; /* The epoch `proven` had been overtaken before its proof. */
+};
+
 struct oracles {
 	/* For each volume, this is the highest epoch of a write on the medium. */
 	uint64_t *landed;
 	uint32_t *epochs;    /* For each volume, this is the number of epochs observed. */
 	struct owner *owner; /* The index is volume * EPOCHS_MAX + oracle_epoch_index(). */
 	uint32_t volumes, hosts;
-	/* The index of the next four arrays is host * volumes + volume. */
+	/* The index of the next five arrays is host * volumes + volume. */
 	struct put_seen *put;
 	struct vote_seen *vote;
 	struct ballot_seen *ballot;
 	struct claim_seen *claim;
+	struct fence_seen *fence;
 	/* For each host, this is the time at which its last pause ends or ended. */
 	uint64_t *paused;
 	/*
@@ -178,5 +189,12 @@ uint64_t oracle_live_bound(const struct sim *w);
 /* Oracle 7 checks the orderly stop. */
 void oracle_stop_decision(struct sim *w, struct host *h, const struct rf_decision *d);
 void oracle_stop_stepped(struct sim *w, struct host *h);
+/* Oracle 8 checks the evidence and the confirmations for a fence with reservations. */
+void oracle_evidence_submit(struct sim *w, struct host *h, uint32_t verb,
+			    const struct rf_effect *e);
+/* Records a request that has succeeded. */
+void oracle_evidence_served(struct sim *w, struct host *h, uint32_t volume, uint32_t verb,
+			    uint64_t epoch);
+void oracle_evidence_decision(struct sim *w, struct host *h, const struct rf_decision *d);
 
 #endif

@@ -42,6 +42,7 @@ struct pool_host {
 	uint32_t run_id;      /* The daemon to which the programs are connected. */
 	uint64_t key;         /* Epoch of the registration at the array; 0 = not registered. */
 	uint64_t key_boot;    /* The boot in which the host registered. */
+	uint32_t added_luns;  /* The host declares this many LUNs besides the first. */
 	bool fails_evictions;
 	bool is_unsettled; /* The key can be preempted only if the host is known to be quiet. */
 	int evict_error;   /* The errno value of a failed EVICT; 0 = unspecified. */

@@ -16,9 +16,11 @@ void pool_describe_fence(struct sim *w, struct host *h)
 			     .can = {.fence.kind = RF_FENCED_EXPIRY, .has_cache = true}};
 
 	if (w->mix.pool == DIRECT_RESERVATION) {
-		e.can.can = RF_FENCE_CAN_EVICT | RF_FENCE_AT_RESERVATION;
-		e.can.fence = (struct rf_fence){.kind = RF_FENCED_RESERVATION,
-						.id = {.device_count = 1, .device_digest = 1}};
+		e.can.can = RF_FENCE_CAN_EVICT | RF_FENCE_CAN_CONFIRM | RF_FENCE_AT_RESERVATION;
+		e.can.fence = (struct rf_fence){
+			.kind = RF_FENCED_RESERVATION,
+			.id = {.device_count = 1 + pool_host(h)->added_luns,
+			       .device_digest = 1 + pool_host(h)->added_luns}};
 	}
 	for (e.can.volume = 0; e.can.volume < w->super.volumes; e.can.volume++)
 		host_event(w, h, &e);
@@ -83,14 +85,13 @@ uint32_t pool_serve_fence(struct sim *w, struct host *h, uint32_t volume,
 		return RF_FENCE_FAILED;
 	if (volume != rf_host_lease_of(h->id)) {
 		if (r->verb == RF_FENCE_EVICT && pool_host(&w->host[volume])->is_unsettled &&
-		    !r->deadline_ns)
+		    !(r->evidence & RF_FENCE_QUIET))
 			return RF_FENCE_FAILED;
 		if (r->verb == RF_FENCE_EVICT)
 			return preempt_key(w, h, &w->host[volume], r->epoch);
-		if (r->verb != RF_FENCE_REVOKE)
-			report_violation(w, "lock", "n%u sends verb %u for the lease of n%u",
-					 h->id, r->verb, rf_host_of_lease(volume));
-		return RF_FENCE_OK;
+		report_violation(w, "lock", "n%u sends verb %u for the lease of n%u", h->id,
+				 r->verb, rf_host_of_lease(volume));
+		return RF_FENCE_FAILED;
 	}
 	if (r->verb == RF_FENCE_GRANT && w->mix.pool == DIRECT_RESERVATION)
 		return pool_host(h)->key == r->epoch ? RF_FENCE_OK : RF_FENCE_FAILED;

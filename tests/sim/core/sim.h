@@ -146,7 +146,10 @@ struct packet {
 struct fence_request {
 	uint32_t verb, run_id;
 	uint32_t area;
-	uint64_t epoch, incarnation, deadline_ns;
+	uint64_t epoch, incarnation;
+	union {
+		uint64_t deadline_ns, evidence;
+	};
 };
 
 #define FENCE_QUEUE 32u

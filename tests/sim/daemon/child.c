@@ -120,7 +120,7 @@ static void send_fencer_hello(struct machine *m, const struct child *c)
 	snprintf(r.driver, sizeof(r.driver), "%s",
 		 test_env->pool ? "reservation" : as[fence].driver);
 	if (test_env->pool)
-		r.can = RF_FENCE_CAN_EVICT | RF_FENCE_AT_RESERVATION;
+		r.can = RF_FENCE_CAN_EVICT | RF_FENCE_CAN_CONFIRM | RF_FENCE_AT_RESERVATION;
 	send_to_daemon(m, c, &r, sizeof(r));
 }
 
@@ -142,15 +142,19 @@ static void send_fence_reply(struct machine *m, struct child *c,
 
 static void serve_fence(struct machine *m, struct child *c, const struct rf_fence_request *q)
 {
-	struct rf_effect e = {.fence = {.volume = c->volume,
+	struct rf_effect e = {.fence = {.volume = test_env->pool ? q->volume : c->volume,
 					.epoch = q->epoch,
 					.incarnation = q->incarnation,
 					.deadline_ns = q->deadline_ns}};
 	struct pending_fence_request *a = c->pending;
 
+	if (q->verb == RF_FENCE_CONFIRM) {
+		fence_submit(test_env, m->host, q->verb, &e);
+		return;
+	}
 	while (a < c->pending + 15 && a->id)
 		a++; /* If the table is full, the last entry is overwritten. */
-	*a = (struct pending_fence_request){q->id, q->epoch, q->verb};
+	*a = (struct pending_fence_request){q->id, q->epoch, q->verb, e.fence.volume};
 	if (q->verb == RF_FENCE_STATUS || q->verb == RF_FENCE_FLUSH)
 		send_fence_reply(m, c, a, RF_FENCE_OK);
 	else if (fence_submit(test_env, m->host, q->verb, &e) < 0)
@@ -160,14 +164,17 @@ static void serve_fence(struct machine *m, struct child *c, const struct rf_fenc
 /* Forwards the gate's reply to the daemon as the answer to the matching request. */
 static void on_fence_reply(struct machine *m, const struct rf_event *e)
 {
-	struct child *c = child_fencer(m, e->fence.volume);
-	struct pending_fence_request close_event = {RF_FENCE_SHUT_ID, e->fence.epoch, 0};
+	struct child *c = child_fencer(m, test_env->pool ? rf_host_lease_of(m->host->id)
+							 : e->fence.volume);
+	struct pending_fence_request close_event = {.id = RF_FENCE_SHUT_ID,
+						    .epoch = e->fence.epoch};
 
 	if (c && !e->fence.verb)
 		send_fence_reply(m, c, &close_event, e->fence.result);
 	for (struct pending_fence_request *a = c ? c->pending : NULL; a && a < c->pending + 16;
 	     a++)
-		if (a->id && a->verb == e->fence.verb && a->epoch == e->fence.epoch) {
+		if (a->id && a->verb == e->fence.verb && a->epoch == e->fence.epoch &&
+		    a->volume == e->fence.volume) {
 			send_fence_reply(m, c, a, e->fence.result);
 			return;
 		}

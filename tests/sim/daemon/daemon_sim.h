@@ -86,7 +86,7 @@ enum child_kind { CHILD_NONE, CHILD_FENCER, CHILD_RUNNER, CHILD_HELPER };
 
 struct pending_fence_request {
 	uint64_t id, epoch;
-	uint32_t verb;
+	uint32_t verb, volume;
 };
 
 struct child {

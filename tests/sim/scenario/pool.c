@@ -125,6 +125,20 @@ static void cmd_evict(struct script *s, struct host *h, uint32_t lock)
 	operator_admin(s->w, h, RF_ADMIN_EVICT, 0, parse_host(s, next_word(s, "a node"))->id);
 }
 
+static void cmd_report_key(struct script *s, struct host *h, uint32_t lock)
+{
+	(void)lock;
+	operator_admin(s->w, h, RF_ADMIN_REMOVE_KEY, 0,
+		       parse_host(s, next_word(s, "a node"))->id);
+}
+
+static void cmd_declare_lun(struct script *s, struct host *h, uint32_t lock)
+{
+	(void)lock;
+	pool_host(h)->added_luns++;
+	pool_describe_fence(s->w, h);
+}
+
 static void cmd_add_devices(struct script *s, struct host *h, uint32_t lock)
 {
 	(void)lock;
@@ -182,6 +196,8 @@ bool run_pool_command(struct script *s, const char *verb)
 		{"write-locked", cmd_write_locked},
 		{"fencer", cmd_fencer},
 		{"evict", cmd_evict},
+		{"report-key", cmd_report_key},
+		{"declare-lun", cmd_declare_lun},
 		{"add-devices", cmd_add_devices},
 		{"lose-table", cmd_lose_table},
 		{"expect-lock", expect_lock},
