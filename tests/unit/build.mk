@@ -103,6 +103,10 @@ $(call rf_unit_test,fencer,test_pr_uncertain.c pr_target.c)
 $(call rf_unit_test,fencer,test_pr_host.c)
 $(call rf_unit_test,fencer,test_pr_paths.c pr_target.c)
 $(B)/tests/pr-paths: private LDLIBS += -Wl,--wrap=stat,--wrap=open,--wrap=fstat,--wrap=close
+$(call rf_unit_test,fencer,test_pr_hold.c)
+$(call rf_unit_test,fencer,test_pr_multipath.c)
+$(call rf_unit_test,fencer,test_pr_caching.c)
+$(B)/tests/pr-caching: private LDLIBS += -Wl,--wrap=ioctl,--wrap=rf_block_find
 $(call rf_unit_test,fencer,test_pr_parse.c)
 $(call rf_unit_test,fencer,test_pr_empty_write.c)
 $(B)/tests/pr-empty-write: private LDLIBS += -Wl,--wrap=ioctl
