@@ -88,7 +88,7 @@ array_reports 'KEY abc\nHOLDER 0\n'
 refuses 107 "has persistent reservation keys" "${INIT[@]}" --yes
 array_reports 'HOLDER 0\n' 1
 refuses 75 "did not finish" "${INIT[@]}" --yes
-array_reports 'HOLDER 0\nFACT REGISTERED 2\nFACT ABORT 1\n'
+array_reports 'HOLDER 0\n'
 refuses 107 "need a LUN of their own" init prod --hosts a,b --data "$QUORUM" --yes
 refuses 107 "array is untested.*--accept-untested-array" "${INIT[@]}" --yes
 expect_json '.plan | (.fence | startswith("reservation")) and .placement == "whole" and .timing_reasons != [] and

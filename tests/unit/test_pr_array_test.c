@@ -121,6 +121,16 @@ static void correct_array_passes(void **state)
 	assert_null(strstr(output, "FAIL"));
 }
 
+static void ignored_key_is_found(void **state)
+{
+	(void)state;
+	run_step(&first, "prepare");
+	run_step(&second, "reserve");
+	t.skips_key_check = true;
+	run_step(&first, "preempt");
+	assert_non_null(strstr(output, "FAIL The array replaces a key without checking"));
+}
+
 static void medium_outweighs_the_status(void **state)
 {
 	(void)state;
@@ -270,6 +280,7 @@ int main(void)
 		cmocka_unit_test_setup(temporary_error_is_no_evidence, begin),
 		cmocka_unit_test_setup(preempted_host_must_register_again, begin),
 		cmocka_unit_test_setup(correct_array_passes, begin),
+		cmocka_unit_test_setup(ignored_key_is_found, begin),
 		cmocka_unit_test_setup(medium_outweighs_the_status, begin),
 		cmocka_unit_test_setup(wrong_reservation_type_is_found, begin),
 		cmocka_unit_test_setup(each_path_reports_its_answer, begin),

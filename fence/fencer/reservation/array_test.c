@@ -290,14 +290,25 @@ static void reserve_lun(struct probe_run *r)
 	}
 }
 
+/* Return true unless the array accepts a command that names a key which the path lacks. */
+static bool check_wrong_key(const struct probe_run *r, uint64_t own)
+{
+	if (rf_pr_probe_send(r, 0, RF_PR_REGISTER, own + 2, own) != RF_PR_OK)
+		return true;
+	rf_pr_probe_report(r, RF_PR_FINDING_FAIL, "Use another fence",
+			   "The array replaces a key without checking the old key, so it would "
+			   "accept a late command from a stale node");
+	return false;
+}
+
 static void preempt_second_initiator(struct probe_run *r)
 {
 	const struct rf_array *array = r->probe->ops->get_array(r->probe->dev);
-	/* A takeover ends with a change of the key (drain.c). */
+	/* A leader that takes over from itself replaces its key in place. */
 	uint64_t final = get_first_key(r), own = final + 2, victim = get_second_key(r);
 	enum rf_pr_status s = RF_PR_UNSUPPORTED;
 
-	if (!check_test_lun(r) || !register_paths(r, 0, own))
+	if (!check_test_lun(r) || !register_paths(r, 0, own) || !check_wrong_key(r, own))
 		return;
 	if (!r->probe->is_pool || rf_array_evicts_by_abort(array))
 		s = send_command(r, 0, RF_PR_PREEMPT_ABORT, own, victim);

@@ -7,11 +7,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
+#include <sys/stat.h>
 
 #include "array_test.h"
 #include "fence/fencer/driver.h"
 #include "fence/fencer/params.h"
+#include "hold.h"
+#include "hold_claim.h"
+#include "hold_state.h"
 #include "probe.h"
 
 struct examination {
@@ -50,9 +53,51 @@ static bool parse_try_param(void *ctx, const char *value)
 	struct examination *e = ctx;
 
 	e->step = rf_pr_is_test_step(value) ? value : NULL;
-	e->probe.may_be_in_use = !strcmp(value, "always");
-	e->probe.may_register = e->probe.may_be_in_use || !strcmp(value, "idle");
-	return e->step || e->probe.may_register || !strcmp(value, "no");
+	return e->step || !strcmp(value, "no");
+}
+
+static void report_withdrawn_path(const struct rf_pr_blockdev *path)
+{
+	char text[192], advice[256];
+	unsigned loop;
+	uint64_t key;
+
+	if (rf_pr_find_claim(path, &key, &loop) <= 0) {
+		snprintf(text, sizeof(text),
+			 "The path %s stays out of the multipath device until it has been "
+			 "tested",
+			 path->name);
+		print_finding(RF_PR_FINDING_WARN, text,
+			      "Repair the path, and check that ringfenced runs");
+		return;
+	}
+	snprintf(text, sizeof(text),
+		 "The path %s is held by /dev/loop%u, because it may have the unconfirmed key "
+		 "%016" PRIx64,
+		 path->name, loop, key);
+	snprintf(advice, sizeof(advice),
+		 "If the warning persists, start ringfenced and check the quorum disks. Do not "
+		 "detach /dev/loop%u, because this host could then write while it is fenced",
+		 loop);
+	print_finding(RF_PR_FINDING_WARN, text, advice);
+}
+
+static void report_holds(const struct rf_pr_probe *t)
+{
+	const char *wwid = t->ops->get_array(t->dev)->wwid;
+	struct rf_pr_blockdev path[RF_PR_PATHS_MAX];
+	struct stat st;
+	const dev_t device = stat(t->name, &st) ? 0 : st.st_rdev;
+	int count = rf_pr_find_withdrawn(device, wwid, path, 0);
+
+	for (int i = 0; i < count; i++)
+		report_withdrawn_path(&path[i]);
+	count = count < 0 ? count : rf_pr_find_lost_holds(device, wwid, path);
+	for (int i = 0; i < count; i++)
+		report_withdrawn_path(&path[i]);
+	if (count < 0)
+		print_finding(RF_PR_FINDING_WARN, "Failed to list the held paths",
+			      "Check the files in " RF_PR_STATE_DIR);
 }
 
 int rf_pr_examine(char *const *params, struct rf_fence_reply *reply)
@@ -78,9 +123,7 @@ int rf_pr_examine(char *const *params, struct rf_fence_reply *reply)
 
 	if (rc)
 		return rc;
-	if (getrandom(&t->key, sizeof(t->key), 0) != (ssize_t)sizeof(t->key))
-		return -errno;
-	t->key = rf_pr_key_for_test(e.step ? (uint64_t)test << 8 : t->key);
+	t->key = rf_pr_key_for_test((uint64_t)test << 8);
 	t->dev = rf_pr_dev_create(t->name, rf_fencer_has_urgent_request);
 	if (!t->dev)
 		return -ENOMEM;
@@ -92,11 +135,13 @@ int rf_pr_examine(char *const *params, struct rf_fence_reply *reply)
 		rf_pr_run_test_step(t, e.step, path);
 	else
 		rf_pr_probe_device(t);
-	/* An array that does not report its capabilities has answered the REGISTER. */
+	/* An array can report APTPL, and still reject it in a REGISTER. */
 	if (rf_pr_dev_loses_keys(t->dev))
 		print_fact("APTPL", 0);
 	if (!e.step && rf_pr_dev_lacks_iostats(t->dev, text, sizeof(text)))
 		print_finding(RF_PR_FINDING_FAIL, text, NULL);
+	if (!e.step)
+		report_holds(t);
 	rf_pr_dev_free(t->dev);
 	return 0;
 }

@@ -1,18 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Tests how a device handles persistent reservations, for `ringfence doctor`.
- *
- * The probe sends real commands, because the capabilities that arrays report are unreliable.
- * Some arrays reject commands that they claim to support, and some return an error for a
- * command that they executed.
- *
- * The probe registers a test key on each path. It then sends the commands of a takeover with a
- * deliberately wrong key, which a correct array rejects with a reservation conflict. If there
- * are two paths, it also preempts the test key of the second path from the first.
- *
- * The probe blocks no writes, because it never reserves the device or touches another host's
- * key. On a reserved device it registers nothing, because a registration would let this host
- * write.
+ * Reads the reservation capabilities and the keys of a device, for `ringfence doctor` and
+ * `init`. The probe registers nothing, because a registration lets this host write. Only the
+ * array test sends reservation commands, on a spare LUN (array_test.c).
  */
 #include <inttypes.h>
 #include <stdarg.h>
@@ -22,11 +12,6 @@
 
 #define ATTEMPTS 5u
 #define TEXT_BYTES 320
-/*
- * The probe flips this bit of its test key to get a deliberately wrong key, which is not
- * registered on any path.
- */
-#define UNUSED_KEY_BIT 0x800000000000ull
 
 void rf_pr_probe_report(const struct probe_run *r, enum rf_pr_finding finding,
 			const char *advice, const char *fmt, ...)
@@ -90,16 +75,6 @@ static enum rf_pr_status read_probe_state(struct probe_run *r)
 	return s;
 }
 
-static uint64_t get_test_key(const struct probe_run *r, unsigned path)
-{
-	return r->probe->key + path;
-}
-
-static bool is_key_listed(const struct probe_run *r, uint64_t key)
-{
-	return rf_pr_find_key(&r->state, key) < r->state.count;
-}
-
 static void report_capabilities(const struct probe_run *r)
 {
 	const char *type = r->probe->is_pool ? "all registrants" : "registrants only";
@@ -107,8 +82,11 @@ static void report_capabilities(const struct probe_run *r)
 	struct rf_pr_caps caps = {0};
 	enum rf_pr_status s = RF_PR_ATTENTION;
 
-	for (unsigned i = 0; i < ATTEMPTS && s == RF_PR_ATTENTION; i++)
-		s = r->probe->ops->read_caps(r->probe->dev, r->id[0], &caps);
+	for (unsigned path = 0; path < r->path_count && s != RF_PR_OK; path++) {
+		s = RF_PR_ATTENTION;
+		for (unsigned i = 0; i < ATTEMPTS && s == RF_PR_ATTENTION; i++)
+			s = r->probe->ops->read_caps(r->probe->dev, r->id[path], &caps);
+	}
 	snprintf(supported, sizeof(supported), "The device supports 'write exclusive, %s'",
 		 type);
 	if (s != RF_PR_OK)
@@ -129,8 +107,7 @@ static void report_capabilities(const struct probe_run *r)
 				: "The device does not report which reservation types "
 				  "it supports",
 			caps.aptpl ? ". Keys can survive a power loss (APTPL)" : "");
-	if (s == RF_PR_OK)
-		rf_pr_probe_report_fact(r, "APTPL", caps.aptpl);
+	rf_pr_probe_report_fact(r, "APTPL", s == RF_PR_OK && caps.aptpl);
 }
 
 static void report_keys(const struct probe_run *r)
@@ -175,210 +152,6 @@ static void report_keys(const struct probe_run *r)
 				   keys);
 }
 
-/* NVMe registers a host and not a path, and some SCSI arrays register all ports at once. */
-static bool shares_registration(const struct probe_run *r, unsigned path)
-{
-	for (unsigned i = 0; i < path && r->register_status[path] == RF_PR_CONFLICT; i++)
-		if (rf_pr_probe_send(r, path, RF_PR_REGISTER, get_test_key(r, i),
-				     get_test_key(r, i)) == RF_PR_OK)
-			return true;
-	return false;
-}
-
-static unsigned register_test_keys(struct probe_run *r)
-{
-	unsigned registered = 0;
-
-	for (unsigned i = 0; i < r->path_count; i++)
-		r->register_status[i] =
-			rf_pr_probe_send(r, i, RF_PR_REGISTER, 0, get_test_key(r, i));
-	if (read_probe_state(r) != RF_PR_OK)
-		return 0;
-	for (unsigned i = 0; i < r->path_count; i++)
-		registered += is_key_listed(r, get_test_key(r, i)) || shares_registration(r, i);
-	return registered;
-}
-
-/*
- * Compare the status of each REGISTER with the keys that the array lists afterwards, and report
- * the result.
- */
-static void report_registration(const struct probe_run *r, unsigned registered, uint32_t before)
-{
-	unsigned false_successes = 0, false_failures = 0;
-
-	for (unsigned i = 0; i < r->path_count; i++) {
-		bool is_listed = is_key_listed(r, get_test_key(r, i));
-
-		false_successes += r->register_status[i] == RF_PR_OK && !is_listed;
-		false_failures += r->register_status[i] != RF_PR_OK && is_listed;
-	}
-	if (false_successes)
-		rf_pr_probe_report(r, RF_PR_FINDING_FAIL, "Use another fence",
-				   "REGISTER reported success on %u of %u paths, but the key "
-				   "is not registered",
-				   false_successes, r->path_count);
-	else if (!registered)
-		rf_pr_probe_report(
-			r, RF_PR_FINDING_FAIL,
-			"Check the kernel log, and the access rights of this host on the array",
-			"REGISTER failed on all %u paths (%s)", r->path_count,
-			rf_pr_describe_status(r->register_status[0]));
-	else if (false_failures)
-		rf_pr_probe_report(r, RF_PR_FINDING_WARN,
-				   "If the array is a Linux target, create the directory "
-				   "/var/target/pr on it",
-				   "REGISTER registers the key but reports an error (%s)",
-				   rf_pr_describe_status(r->register_status[0]));
-	else
-		rf_pr_probe_report(
-			r,
-			registered == r->path_count ? RF_PR_FINDING_PASS : RF_PR_FINDING_WARN,
-			registered == r->path_count
-				? NULL
-				: "Repair the failed paths and run `ringfence doctor` again",
-			"REGISTER succeeded on %u of %u paths. The PR generation %s",
-			registered, r->path_count,
-			r->state.generation != before ? "was incremented"
-						      : "was not incremented");
-}
-
-static uint64_t get_unused_key(const struct probe_run *r)
-{
-	return r->probe->key ^ UNUSED_KEY_BIT;
-}
-
-static void probe_key_conflict(const struct probe_run *r, unsigned path)
-{
-	uint64_t own = get_test_key(r, path);
-	enum rf_pr_status reg =
-		rf_pr_probe_send(r, path, RF_PR_REGISTER, get_unused_key(r), get_unused_key(r));
-	enum rf_pr_status pre =
-		rf_pr_probe_send(r, path, RF_PR_PREEMPT, own, get_unused_key(r));
-
-	if (reg == RF_PR_OK)
-		rf_pr_probe_report(r, RF_PR_FINDING_FAIL, "Use another fence",
-				   "The array replaces a key without checking the old key, "
-				   "so it would accept a late command from a stale node");
-	else if (pre == RF_PR_OK)
-		rf_pr_probe_report(
-			r, RF_PR_FINDING_WARN, NULL,
-			"The array reports success for a PREEMPT of an unregistered key. This "
-			"is harmless, because ringfence reads the keys afterwards");
-	else if (reg == RF_PR_CONFLICT && pre == RF_PR_CONFLICT)
-		rf_pr_probe_report(r, RF_PR_FINDING_PASS, NULL,
-				   "The array rejects a wrong key with a reservation conflict");
-	else
-		rf_pr_probe_report(
-			r, RF_PR_FINDING_WARN, NULL,
-			"The array rejects a wrong key, but not with a reservation conflict "
-			"(REGISTER: %s, PREEMPT: %s). The test sent an incorrect reservation "
-			"key on purpose, and the array returned a nonstandard error",
-			rf_pr_describe_status(reg), rf_pr_describe_status(pre));
-}
-
-/* Test and report whether the array supports PREEMPT AND ABORT. Return true if it does. */
-static bool probe_abort_support(const struct probe_run *r, unsigned path)
-{
-	uint64_t own = get_test_key(r, path);
-	enum rf_pr_status s =
-		rf_pr_probe_send(r, path, RF_PR_PREEMPT_ABORT, own, get_unused_key(r));
-	enum rf_pr_status plain =
-		rf_pr_probe_send(r, path, RF_PR_PREEMPT, own, get_unused_key(r));
-
-	if (s != RF_PR_UNSUPPORTED && s != RF_PR_CONFLICT &&
-	    (s != RF_PR_AMBIGUOUS || plain != RF_PR_CONFLICT))
-		rf_pr_probe_report(
-			r, RF_PR_FINDING_SKIP, NULL,
-			"Cannot determine whether the array supports PREEMPT AND ABORT (%s)",
-			rf_pr_describe_status(s));
-	rf_pr_probe_report_fact(r, "ABORT", s == RF_PR_CONFLICT);
-	return s == RF_PR_CONFLICT;
-}
-
-static void probe_preemption(struct probe_run *r, unsigned path, unsigned victim, bool abort)
-{
-	enum rf_pr_verb verb = abort ? RF_PR_PREEMPT_ABORT : RF_PR_PREEMPT;
-	enum rf_pr_status s = rf_pr_probe_send(r, path, verb, get_test_key(r, path),
-					       get_test_key(r, victim)),
-			  ua;
-	struct rf_pr_state l;
-	unsigned sent = 0;
-
-	ua = r->probe->ops->read_state(r->probe->dev, r->id[victim], &l, &sent);
-	if (read_probe_state(r) != RF_PR_OK)
-		return;
-	if (is_key_listed(r, get_test_key(r, victim)) ||
-	    !is_key_listed(r, get_test_key(r, path)))
-		rf_pr_probe_report(
-			r, RF_PR_FINDING_FAIL, "Use another fence",
-			"Failed to preempt the test key of one path from another path (%s): %s",
-			rf_pr_describe_status(s),
-			is_key_listed(r, get_test_key(r, victim))
-				? "the preempted key is still registered"
-				: "the array also removed the key of the path that sent the "
-				  "PREEMPT");
-	else
-		rf_pr_probe_report(
-			r, s == RF_PR_OK ? RF_PR_FINDING_PASS : RF_PR_FINDING_WARN, NULL,
-			"PREEMPT%s removed the test key of a second path (%s). %s",
-			abort ? " AND ABORT" : "", rf_pr_describe_status(s),
-			ua == RF_PR_ATTENTION ? "That path received a unit attention"
-					      : "The array sent that path no unit attention to "
-						"report the loss of its key");
-}
-
-static void probe_second_path(struct probe_run *r, unsigned path, bool abort)
-{
-	for (unsigned i = path + 1; i < r->path_count; i++)
-		if (is_key_listed(r, get_test_key(r, i))) {
-			probe_preemption(r, path, i, abort);
-			return;
-		}
-	rf_pr_probe_report(
-		r, RF_PR_FINDING_SKIP, NULL,
-		"Preempting a registered key was not tested, because the test needs two paths");
-}
-
-static void unregister_test_keys(struct probe_run *r)
-{
-	for (unsigned i = 0; i < r->path_count; i++)
-		rf_pr_probe_send(r, i, RF_PR_REGISTER, get_test_key(r, i), 0);
-	if (read_probe_state(r) != RF_PR_OK) {
-		rf_pr_probe_report(
-			r, RF_PR_FINDING_FAIL,
-			"Run `sg_persist --in -k DEVICE`. The test keys start with 0x4452",
-			"Failed to verify that the test keys were unregistered");
-		return;
-	}
-	for (unsigned i = 0; i < r->path_count; i++)
-		if (is_key_listed(r, get_test_key(r, i)))
-			rf_pr_probe_report(r, RF_PR_FINDING_FAIL,
-					   "Run `sg_persist --out --register --param-rk=KEY "
-					   "DEVICE` on the path that registered the key",
-					   "Failed to unregister the test key %016" PRIx64,
-					   get_test_key(r, i));
-}
-
-static void run_active_probes(struct probe_run *r)
-{
-	uint32_t before = r->state.generation;
-	unsigned registered = register_test_keys(r), path = 0;
-
-	report_registration(r, registered, before);
-	rf_pr_probe_report_fact(r, "REGISTERED", registered);
-	while (path < r->path_count && !is_key_listed(r, get_test_key(r, path)))
-		path++;
-	if (path < r->path_count) {
-		bool abort;
-
-		probe_key_conflict(r, path);
-		abort = probe_abort_support(r, path);
-		probe_second_path(r, path, abort);
-	}
-	unregister_test_keys(r);
-}
-
 bool rf_pr_probe_list_paths(struct probe_run *r)
 {
 	char err[TEXT_BYTES / 2] = "";
@@ -413,16 +186,4 @@ void rf_pr_probe_device(const struct rf_pr_probe *t)
 		t->report_key(r.state.key[i]);
 	if (t->report_holder)
 		t->report_holder(r.state.is_reserved ? r.state.holder : 0);
-	if (t->may_register && r.state.is_reserved)
-		rf_pr_probe_report(
-			&r, RF_PR_FINDING_SKIP, NULL,
-			"The reservation commands were not tested, because the device is "
-			"reserved and registering a test key would let this host bypass the "
-			"fence");
-	else if (t->may_register && (!r.state.count || t->may_be_in_use))
-		run_active_probes(&r);
-	else if (t->may_register)
-		rf_pr_probe_report(&r, RF_PR_FINDING_SKIP, NULL,
-				   "The reservation commands were not tested, because other "
-				   "keys are registered. Use --in-use to test them anyway");
 }

@@ -218,8 +218,7 @@ static int compare_local_first(const void *a, const void *b)
 }
 
 /* Applies the tests of `ringfence init` to a LUN that no host of the pool uses yet. */
-static int test_added_lun(const struct rf_config_volume *pool, const struct lun *lun,
-			  bool dry_run)
+static int test_added_lun(const struct rf_config_volume *pool, const struct lun *lun)
 {
 	static struct fence_facts facts = {.is_pool = true, .has_quorum_disk = true};
 	const struct accepted_risks accepted = {pool->accepts_untested_array,
@@ -234,12 +233,12 @@ static int test_added_lun(const struct rf_config_volume *pool, const struct lun 
 	rc = cluster_open_area(&set, disk_config(), pool->area);
 	if (rc)
 		return rc;
-	array_probe_run(&facts.probe, lun->disk.path, ARRAY_READ_ONLY, true);
+	array_probe_run(&facts.probe, lun->disk.path, true);
 	is_begun = array_probe_has_pool_key(&facts.probe, &set.area.super, 0);
 	disk_set_close(&set);
 	if (is_begun)
 		return 0;
-	rc = fence_test_device(&facts, lun->disk.path, dry_run);
+	rc = fence_test_device(&facts, lun->disk.path);
 	if (rc)
 		return rc;
 	if (fence_choose(&facts, fence_find_choice(pool->fence), &refusal))
@@ -285,7 +284,7 @@ static int inspect_lun(const struct device_request *r, const struct rf_config_vo
 		if (rc)
 			return rc;
 		rc = check_lun_change(r, pool)
-			     ?: r->add ? test_added_lun(pool, lun, r->dry_run)
+			     ?: r->add ? test_added_lun(pool, lun)
 				       : check_not_physical_volume(&lun->disk);
 		disk_close(&lun->disk);
 	}

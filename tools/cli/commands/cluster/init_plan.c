@@ -172,7 +172,7 @@ static int plan_cluster_fence(struct init_plan *p)
 	p->facts.has_quorum_disk = p->quorum != &p->data;
 	for (unsigned i = 0; p->facts.has_quorum_disk && i < p->quorum_disks && !rc; i++)
 		rc = fence_check_no_keys(p->quorum[i].disk.path);
-	rc = rc ?: fence_test_device(&p->facts, p->data.disk.path, install.dry_run);
+	rc = rc ?: fence_test_device(&p->facts, p->data.disk.path);
 	rc = rc ?: test_array(p);
 	if (rc)
 		return rc;
@@ -217,8 +217,7 @@ static void inspect_cluster_site(struct init_plan *p, struct timing_site *site)
 	const char *peer = p->members.member[1].address;
 
 	init_inspect_storage(p, site);
-	site->lacks_abort = p->fence->has_reservation &&
-			    array_lacks_abort(&p->facts.probe, &p->facts.array);
+	site->lacks_abort = p->fence->has_reservation && array_lacks_abort(&p->facts.array);
 	timing_site_add_heartbeat(site, peer);
 	/* Do not send multicast into a network other than the one between the hosts. */
 	p->has_multicast = platform_find_route(RF_WIRE_GROUP4_DEFAULT, multicast) &&

@@ -32,9 +32,6 @@ static struct doctor doctor;
 static const struct opt opts[] = {
 	{"config", "FILE", "Read the node configuration from FILE; default " RF_CONFIG_PATH,
 	 OPT_TEXT, &config_path, NULL},
-	{"in-use", NULL,
-	 "Test persistent reservations even on a device that has registered keys", OPT_FLAG,
-	 &doctor.in_use, NULL},
 	{"test-array", "DEVICE",
 	 "Test on this empty LUN how the array fences a host, instead of the other checks",
 	 OPT_TEXT, &spare_lun, NULL},

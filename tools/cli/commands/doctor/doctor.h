@@ -17,10 +17,6 @@ struct doctor {
 	struct rf_config config;
 	struct control_status status;
 	bool has_status; /* Is true if the daemon has answered and `status` is valid. */
-	/*
-	 * Is true if reservations are also tested on devices with registered keys (--in-use).
-	 */
-	bool in_use;
 	/* Hold a running node whose heartbeats reach this host, and one whose do not; 0 = none.
 	 */
 	uint32_t heard_node, unheard_node;

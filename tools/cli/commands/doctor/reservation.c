@@ -3,6 +3,8 @@
  * Implements the `ringfence doctor` check of whether the data devices support persistent
  * reservations, and whether the reservation holder is the leader that the quorum disks name.
  */
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -11,6 +13,7 @@
 #include "tools/cli/lib/checks/array_test.h"
 #include "daemon/lib/format/fence_caps.h"
 #include "daemon/lib/inflight/transport.h"
+#include "ringfence/error.h"
 #include "ringfence/reservation.h"
 #include "tools/cli/lib/disk/worker.h"
 
@@ -20,13 +23,12 @@
 /* Tests a device of the volume and reports the findings. If the volume does not use
  * reservations, the limitations of the array become DOCTOR_SKIP. */
 static void probe_reservations(struct array_probe *t, const struct rf_config_volume *v,
-			       const char *device, enum array_probe_mode mode,
-			       uint32_t grace_ms)
+			       const char *device, uint32_t grace_ms)
 {
 	bool needed = rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE);
 
 	worker_set_activity(device, "testing persistent reservations");
-	array_probe_run(t, device, needed ? mode : ARRAY_READ_ONLY, v->is_pool);
+	array_probe_run(t, device, v->is_pool);
 	if (needed && t->holder != ARRAY_HOLDER_UNKNOWN) {
 		struct rf_array array;
 
@@ -78,7 +80,7 @@ static void check_reservation_holder(const struct disk_set *set, uint32_t volume
 		struct array_probe again;
 
 		sleep(TAKEOVER_S);
-		array_probe_run(&again, device, ARRAY_READ_ONLY, false);
+		array_probe_run(&again, device, false);
 		holder = again.holder;
 		if (read_leader_key(set, volume) != leader)
 			return;
@@ -128,7 +130,7 @@ static void check_pool_keys(const struct disk_set *set, const char *device,
 		if (key && !has_waited && !array_probe_has_pool_key(t, s, node)) {
 			has_waited = true;
 			sleep(TAKEOVER_S);
-			array_probe_run(t, device, ARRAY_READ_ONLY, true);
+			array_probe_run(t, device, true);
 		}
 		if (!key || t->holder == ARRAY_HOLDER_UNKNOWN ||
 		    read_leader_key(set, lease) != key)
@@ -146,11 +148,29 @@ static void check_pool_keys(const struct disk_set *set, const char *device,
 	}
 }
 
-static void check_queueing(const char *device)
+/* The fencer needs a loop device to hold a path while it registers that path. */
+static void check_loop_driver(const char *device)
+{
+	const int fd = open("/dev/loop-control", O_RDWR | O_CLOEXEC);
+
+	if (fd >= 0)
+		close(fd);
+	else
+		doctor_report(DOCTOR_WARN, "reservation", device,
+			      "Run `modprobe loop`, and do not blacklist that module.",
+			      "Failed to open /dev/loop-control: %s. A path that has lost its "
+			      "key stays unused until the next epoch.",
+			      rf_error_text(errno));
+}
+
+static void check_multipath(const char *device)
 {
 	struct rf_transport t;
 
-	if (!rf_transport_of(device, &t) && t.is_multipath && t.portals && !t.queue_ms)
+	if (rf_transport_of(device, &t) || !t.is_multipath)
+		return;
+	check_loop_driver(device);
+	if (t.portals && !t.queue_ms)
 		doctor_report(DOCTOR_WARN, "reservation", device,
 			      "Set `no_path_retry 12` in the `multipaths` entry of this LUN, "
 			      "unless your vendor prescribes another value.",
@@ -163,7 +183,6 @@ void doctor_check_reservations(struct doctor *d)
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		const struct rf_config_volume *v = &d->config.volume[i];
 		bool needed = rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE);
-		enum array_probe_mode mode = d->in_use ? ARRAY_ALWAYS : ARRAY_IF_IDLE;
 		const struct disk_set *set = &d->area[v->area].set;
 		struct rf_volume_desc desc;
 		uint32_t number;
@@ -174,10 +193,9 @@ void doctor_check_reservations(struct doctor *d)
 			const char *device = rf_config_device(&d->config, v, k);
 			struct array_probe t;
 
-			probe_reservations(&t, v, device, mode,
-					   set->area.super.timing.grace_ms);
+			probe_reservations(&t, v, device, set->area.super.timing.grace_ms);
 			if (needed)
-				check_queueing(device);
+				check_multipath(device);
 			if (is_known && v->is_pool)
 				check_pool_keys(set, device, &t);
 			else if (is_known)

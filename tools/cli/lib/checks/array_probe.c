@@ -69,9 +69,7 @@ bool array_probe_has_pool_key(const struct array_probe *t, const struct rf_super
 
 static void record_fact(struct array_probe *t, const char *name, unsigned value)
 {
-	if (!strcmp(name, "REGISTERED"))
-		t->has_register = value;
-	else if (!strcmp(name, "ABORT"))
+	if (!strcmp(name, "ABORT"))
 		t->has_abort = value;
 	else if (!strcmp(name, "APTPL"))
 		t->lacks_aptpl = !value;
@@ -162,14 +160,10 @@ void array_probe_run_step(struct array_probe *t, const struct array_step *step)
 	host_output_free(&output);
 }
 
-void array_probe_run(struct array_probe *t, const char *device, enum array_probe_mode mode,
-		     bool is_pool)
+void array_probe_run(struct array_probe *t, const char *device, bool is_pool)
 {
-	static const char *const attempts[] = {
-		[ARRAY_READ_ONLY] = "no", [ARRAY_IF_IDLE] = "idle", [ARRAY_ALWAYS] = "always"};
-
-	array_probe_run_step(t, &(struct array_step){hosts_local(), device, attempts[mode],
-						     .is_pool = is_pool});
+	array_probe_run_step(
+		t, &(struct array_step){hosts_local(), device, "no", .is_pool = is_pool});
 }
 
 int array_probe_check_fenced(struct array_probe *t, const struct rf_array *array,

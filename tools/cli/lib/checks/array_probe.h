@@ -17,24 +17,16 @@
 #define ARRAY_KEYS_MAX (4 * RF_NODES_MAX)
 #define ARRAY_HOLDER_UNKNOWN UINT64_MAX
 
-/* Selects when the test registers keys. It never registers on a reserved device. */
-enum array_probe_mode {
-	ARRAY_READ_ONLY,
-	ARRAY_IF_IDLE, /* Register only if the device has no keys. */
-	ARRAY_ALWAYS,
-};
-
 struct array_finding {
 	enum doctor_verdict verdict;
 	char text[384], advice[256]; /* The advice may be empty. */
 };
 
 struct array_probe {
-	bool has_failed;    /* True if a finding shows that reservations are unusable. */
-	bool is_incomplete; /* True if the fencer failed. The last finding reports that. */
-	bool has_register;  /* True if a test key was really registered. */
-	bool has_abort;     /* True if PREEMPT AND ABORT was tested and works. */
-	bool lacks_aptpl;   /* True if the array reports that a power loss removes the keys. */
+	bool has_failed;      /* True if a finding shows that reservations are unusable. */
+	bool is_incomplete;   /* True if the fencer failed. The last finding reports that. */
+	bool has_abort;       /* True if PREEMPT AND ABORT was tested and works. */
+	bool lacks_aptpl;     /* True if the array may lose the keys with its power. */
 	bool has_wrong_state; /* True if a path showed the wrong keys or reservation. */
 	enum rf_array_answer answer[RF_ARRAY_COMMANDS];
 	unsigned working; /* Has bit N if command N has succeeded for a registered host. */
@@ -74,9 +66,8 @@ int array_probe_check_fenced(struct array_probe *t, const struct rf_array *array
 			     const char *device);
 /* Blocks the signals that would interrupt a test and leave its keys on the LUN. */
 void array_block_signals(sigset_t *before);
-/* Runs the probe and stores its findings without printing them. */
-void array_probe_run(struct array_probe *t, const char *device, enum array_probe_mode mode,
-		     bool is_pool);
+/* Runs the probe, which only reads, and stores its findings without printing them. */
+void array_probe_run(struct array_probe *t, const char *device, bool is_pool);
 /* Returns true if the device has the key of this node of the pool. Node 0 matches all nodes. */
 bool array_probe_has_pool_key(const struct array_probe *t, const struct rf_super *pool,
 			      uint32_t node);

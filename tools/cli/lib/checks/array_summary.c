@@ -82,22 +82,21 @@ void array_summarize_protection(struct array_probe *probe, const struct rf_array
 	summarize_avoided_commands(probe, array);
 }
 
-static bool is_abort_supported(const struct array_probe *probe, const struct rf_array *array)
+static bool is_abort_supported(const struct rf_array *array)
 {
-	return array->test.is_done ? array->test.has_abort
-				   : !probe->has_register || probe->has_abort;
+	return !array->test.is_done || array->test.has_abort;
 }
 
-bool array_lacks_abort(const struct array_probe *probe, const struct rf_array *array)
+bool array_lacks_abort(const struct rf_array *array)
 {
-	return !is_abort_supported(probe, array) ||
+	return !is_abort_supported(array) ||
 	       (array->target.may_abort_locally && !rf_array_trusts_abort(array));
 }
 
 /* Returns why an abort does not prove that old writes have ended, or NULL if it does. */
-static const char *explain_wait(const struct array_probe *probe, const struct rf_array *array)
+static const char *explain_wait(const struct rf_array *array)
 {
-	if (!is_abort_supported(probe, array))
+	if (!is_abort_supported(array))
 		return "the array does not support PREEMPT AND ABORT";
 	if (rf_array_trusts_abort(array))
 		return NULL;
@@ -111,11 +110,11 @@ static uint32_t summarize_takeover(struct array_probe *probe, const struct rf_ar
 				   uint32_t grace_ms)
 {
 	uint32_t needed_ms = rf_timing_profiles[RF_PROFILE_MULTIPATH].timing.grace_ms;
-	bool is_too_short = array_lacks_abort(probe, array) && grace_ms < needed_ms;
-	const char *cause = explain_wait(probe, array);
+	bool is_too_short = array_lacks_abort(array) && grace_ms < needed_ms;
+	const char *cause = explain_wait(array);
 	char advice[128];
 
-	if (is_abort_supported(probe, array) && (array->test.is_done || probe->has_register))
+	if (array->test.is_done && array->test.has_abort)
 		array_probe_add(probe, DOCTOR_PASS, "", "The array supports PREEMPT AND ABORT");
 	if (!cause)
 		return 0;
@@ -133,7 +132,7 @@ static uint32_t summarize_eviction(struct array_probe *probe, const struct rf_ar
 				   uint32_t grace_ms)
 {
 	uint32_t wait_ms = MAX(grace_ms, RF_ARRAY_ABORT_MS);
-	const char *cause = explain_wait(probe, array);
+	const char *cause = explain_wait(array);
 	char advice[192] = "";
 
 	/* A fencer sets this limit before its host joins. */
@@ -166,7 +165,7 @@ static uint32_t summarize_eviction(struct array_probe *probe, const struct rf_ar
 		array_probe_add(probe, DOCTOR_PASS, "", "An eviction uses PREEMPT AND ABORT%s",
 				array->test.is_done ? "" : " if the array supports it");
 		return 0;
-	} else if (!array_lacks_abort(probe, array)) {
+	} else if (!array_lacks_abort(array)) {
 		wait_ms = grace_ms;
 	}
 	array_probe_add(probe, *advice ? DOCTOR_WARN : DOCTOR_PASS, advice,

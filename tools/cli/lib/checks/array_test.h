@@ -29,7 +29,7 @@ char *array_test_format_results(const struct rf_array *array);
 int array_test_store_results(const struct host *host, const char *text);
 
 /* Returns true if the array has no PREEMPT AND ABORT, or one that is known to miss writes. */
-bool array_lacks_abort(const struct array_probe *probe, const struct rf_array *array);
+bool array_lacks_abort(const struct rf_array *array);
 /* Adds findings to `probe` that state which writes of a fenced host are stopped. */
 void array_summarize_protection(struct array_probe *probe, const struct rf_array *array);
 /*

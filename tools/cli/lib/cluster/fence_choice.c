@@ -125,14 +125,9 @@ static int refuse_device_with_keys(const char *device)
 }
 
 /* Runs the probe. Fails if it did not finish. */
-static int run_complete_probe(struct array_probe *t, const char *device,
-			      enum array_probe_mode mode, bool is_pool)
+static int run_complete_probe(struct array_probe *t, const char *device, bool is_pool)
 {
-	sigset_t before;
-
-	array_block_signals(&before);
-	array_probe_run(t, device, mode, is_pool);
-	sigprocmask(SIG_SETMASK, &before, NULL);
+	array_probe_run(t, device, is_pool);
 	if (t->is_incomplete || (!t->has_failed && t->holder == ARRAY_HOLDER_UNKNOWN)) {
 		print_array_problems(t, device);
 		return fail(RF_EXIT_AGAIN,
@@ -145,7 +140,7 @@ static int run_complete_probe(struct array_probe *t, const char *device,
 int fence_check_no_keys(const char *device)
 {
 	static struct array_probe t;
-	int rc = run_complete_probe(&t, device, ARRAY_READ_ONLY, false);
+	int rc = run_complete_probe(&t, device, false);
 
 	for (unsigned i = 0; !rc && i < t.keys; i++)
 		if (!rf_pr_key_test(t.key[i]))
@@ -173,12 +168,11 @@ int fence_test_array(struct fence_facts *f, const char *device, const char *seco
 	return rc;
 }
 
-int fence_test_device(struct fence_facts *f, const char *device, bool dry_run)
+int fence_test_device(struct fence_facts *f, const char *device)
 {
 	const struct array_probe *t = &f->probe;
 	struct rf_flight flight;
-	int rc = run_complete_probe(&f->probe, device,
-				    dry_run ? ARRAY_READ_ONLY : ARRAY_IF_IDLE, f->is_pool);
+	int rc = run_complete_probe(&f->probe, device, f->is_pool);
 
 	if (rc)
 		return rc;
@@ -187,7 +181,7 @@ int fence_test_device(struct fence_facts *f, const char *device, bool dry_run)
 	print_array_problems(t, device);
 	f->array.is_pool = f->is_pool;
 	array_describe(&f->array, device, NULL);
-	f->has_reservations = !t->has_failed && (t->has_register || dry_run);
+	f->has_reservations = !t->has_failed;
 	f->has_gate_module = !f->is_pool && gate_is_available(device, UINT32_MAX);
 	f->is_virtual = platform_detect() != PLATFORM_BARE_METAL;
 	f->is_inflight_bounded = !rf_flight_below_gate(device, true, &flight) &&
@@ -242,7 +236,7 @@ int fence_check_on_joining_host(const struct rf_config_volume *v, const char *de
 		return fail(RF_EXIT_UNSAFE, "volume %s: " NO_GATE_MODULE, v->name);
 	if (!rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE))
 		return 0;
-	array_probe_run(&t, device, ARRAY_READ_ONLY, v->is_pool);
+	array_probe_run(&t, device, v->is_pool);
 	print_array_problems(&t, device);
 	if (t.has_failed || t.holder == ARRAY_HOLDER_UNKNOWN)
 		return fail(RF_EXIT_UNSAFE,

@@ -39,9 +39,9 @@ const struct fence_choice *fence_choose(const struct fence_facts *facts,
 
 /*
  * Tests the array and this host, and fills in all facts except has_quorum_disk and is_pool.
- * Fails if the device has reservation keys. A dry run registers no test key.
+ * Fails if the device has reservation keys.
  */
-int fence_test_device(struct fence_facts *facts, const char *device, bool dry_run);
+int fence_test_device(struct fence_facts *facts, const char *device);
 /*
  * Runs the array test on the empty LUN `device` with the host `second`, and updates the facts.
  * The test is skipped if that LUN comes from another product than the data device.
