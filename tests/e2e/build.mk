@@ -143,6 +143,7 @@ E2E_TESTS := \
 	tests/e2e/pool-life.sh \
 	tests/e2e/pool-setup.sh \
 	tests/e2e/pool-hosts.sh \
+	tests/e2e/pool-fencer-hangs.sh \
 	tests/e2e/pool-keys.sh \
 	tests/e2e/pool-added-lun.sh \
 	tests/e2e/pool-and-volume.sh \

@@ -206,6 +206,28 @@ static void only_another_version_is_outdated(void **state)
 	stop(&h);
 }
 
+static void a_silent_fencer_is_counted_and_killed(void **state)
+{
+	const struct rf_fence_request evict = {.verb = RF_FENCE_EVICT, .volume = 200};
+	struct heard h;
+
+	(void)state;
+	start(&h, "late");
+	assert_true(io_run(h.loop, said_hello, &h, LIMIT_NS));
+	assert_int_equal(rf_fencer_count_silence(h.fencer), 0);
+	assert_int_equal(rf_fencer_count_silence(h.fencer), 0);
+	assert_int_equal(rf_fencer_send_request(h.fencer, &evict, LIMIT_NS), 0);
+	assert_int_equal(rf_fencer_count_silence(h.fencer), 0);
+	assert_int_equal(rf_fencer_count_silence(h.fencer), 1);
+	rf_fencer_kill(h.fencer);
+	assert_true(answers(&h, 1));
+	assert_int_equal(h.deaths, 1);
+	assert_int_equal(h.reply[0].error, EPIPE);
+	assert_int_equal(rf_fencer_request_volume(&h.reply[0]), 200);
+	assert_int_equal(rf_fencer_count_silence(h.fencer), 0);
+	stop(&h);
+}
+
 static void reports_capabilities(void **state)
 {
 	struct heard h;
@@ -369,6 +391,7 @@ int main(int argc, char **argv)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(reports_capabilities),
 		cmocka_unit_test(only_another_version_is_outdated),
+		cmocka_unit_test(a_silent_fencer_is_counted_and_killed),
 		cmocka_unit_test(request_gets_reply),
 		cmocka_unit_test(reply_has_requested_epoch),
 		cmocka_unit_test(gate_closing_itself_is_reported),

@@ -21,7 +21,7 @@
 
 static struct fake {
 	uint32_t result, can;
-	uint64_t epoch, deferred_epoch;
+	uint64_t epoch, deferred_epoch, evidence;
 	bool is_unreachable;
 	uint8_t keys; /* Bitmap of the registered nodes. */
 	int error, fd;
@@ -50,8 +50,9 @@ static uint32_t able(void *state, char *text, size_t bytes)
 
 static void serve(void *state, const struct rf_fence_request *q, struct rf_fence_reply *reply)
 {
-	const struct fake *f = state;
+	struct fake *f = state;
 
+	f->evidence = q->evidence;
 	sprintf(asked + strlen(asked), "%c%d", " GREVS"[q->verb], (int)(f - fake) + 1);
 	reply->result = f->result;
 	reply->error = f->error;
@@ -258,6 +259,38 @@ static void only_unreachable_devices_are_tolerated(void **state)
 	}
 }
 
+static void a_missing_device_limits_the_evidence(void **state)
+{
+	const struct rf_fence_request evict = {.verb = RF_FENCE_EVICT,
+					       .epoch = 5,
+					       .evidence = RF_FENCE_FIRST | RF_FENCE_FOLLOWS |
+							   RF_FENCE_DRAINED};
+	struct rf_fence_reply r = {0};
+
+	(void)state;
+	rf_multi_device_serve(all, &evict, &r);
+	assert_int_equal(fake[2].evidence, RF_FENCE_FIRST | RF_FENCE_DRAINED);
+	ask(RF_FENCE_GRANT);
+	/* The device has returned, but is not fenced yet. */
+	fake[1].is_unreachable = false;
+	fake[1].result = RF_FENCE_OK;
+	assert_int_equal(ask(RF_FENCE_REVOKE).present[0], 0x5);
+	assert_int_equal(ask(RF_FENCE_REVOKE).device_count, 0);
+	ask(RF_FENCE_GRANT);
+	assert_int_equal(ask(RF_FENCE_REVOKE).present[0], 0x7);
+}
+
+static void a_wait_hides_no_error(void **state)
+{
+	(void)state;
+	fake[0].result = fake[2].result = RF_FENCE_FAILED;
+	fake[0].error = EINPROGRESS;
+	fake[2].error = EIO;
+	assert_int_equal(ask(RF_FENCE_EVICT).error, EIO);
+	fake[2].result = RF_FENCE_OK;
+	assert_int_equal(ask(RF_FENCE_EVICT).error, EINPROGRESS);
+}
+
 static void only_a_leader_fences_a_returning_device(void **state)
 {
 	struct rf_fence_reply r = {0};
@@ -357,6 +390,9 @@ int main(void)
 						start_with_missing_device, down),
 		cmocka_unit_test_setup_teardown(only_a_leader_fences_a_returning_device,
 						start_with_missing_device, down),
+		cmocka_unit_test_setup_teardown(a_missing_device_limits_the_evidence,
+						start_with_missing_device, down),
+		cmocka_unit_test_setup_teardown(a_wait_hides_no_error, up, down),
 		cmocka_unit_test_teardown(pool_status_shows_a_key_on_one_device, down),
 		cmocka_unit_test(lanes_are_parallel_and_bounded),
 		cmocka_unit_test_setup_teardown(key_loss_hides_no_other_defect, up, down),

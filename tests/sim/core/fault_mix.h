@@ -179,7 +179,7 @@ struct fault_mix {
 	uint32_t restart_ppm;
 	/* A revoke request that reports failure has had no effect. */
 	bool drops_failed_revokes;
-	bool fails_only_evictions; /* fence_fail_ppm applies to no other request. */
+	uint32_t failing_verb; /* The only request that fence_fail_ppm affects; 0 = all. */
 	enum direct_fence direct;
 	/* A program that uses the LUN directly needs up to this long to stop after SIGTERM. */
 	uint64_t stop_ns;

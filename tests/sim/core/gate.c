@@ -261,7 +261,7 @@ static void serve_fence_request(struct sim *w, struct host *h, uint32_t volume,
 	struct fence_request late = *r;
 
 	if (w->phase != PHASE_FAULTS ||
-	    (w->mix.fails_only_evictions && r->verb != RF_FENCE_EVICT) ||
+	    (w->mix.failing_verb && r->verb != w->mix.failing_verb) ||
 	    !rng_ppm(&w->rng, w->mix.fence_fail_ppm)) {
 		execute_fence_request(w, h, volume, r);
 		return;

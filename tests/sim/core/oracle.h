@@ -12,6 +12,7 @@
  *    write lands after its lock has moved. pool_schedule.c checks the liveness of a pool.
  * 7. oracle_stop.c: A working host that gives a leadership up loses no cached write, and no
  *    standby suspects it meanwhile.
+ * 8. oracle_evidence.c: The evidence and the confirmations for a reservation fence are true.
  *
  * The oracles observe records, writes, datagrams and decisions. They read the core's internal
  * state only through the views that `ringfence status` also uses.

@@ -546,9 +546,12 @@ static void cmd_stops(struct script *s)
 static void cmd_fences(struct script *s)
 {
 	const char *how = next_word(s, "fail, mute or work");
+	const char *only = option_text(s, "only");
 
 	s->w->mix.drops_failed_revokes = !strcmp(how, "mute");
-	s->w->mix.fails_only_evictions = option_number(s, "only-evictions", 0);
+	s->w->mix.failing_verb = !only                    ? 0
+				 : !strcmp(only, "evict") ? RF_FENCE_EVICT
+							  : RF_FENCE_REVOKE;
 	s->w->mix.fence_fail_ppm = strcmp(how, "work") ? 1000000 : 0;
 	if (strcmp(how, "fail") && strcmp(how, "mute") && strcmp(how, "work"))
 		fail(s, "fences fail, are mute or work");
