@@ -9,7 +9,7 @@ $(eval $(call rf_plugin,nbdkit-ringfence-plugin,$(RF_PLUGIN_SOURCES),$(RF_LIB),n
 $(B)/lib/nbdkit-ringfence-plugin.so: private LDLIBS += -Wl,-z,undefs
 
 RF_FENCER_SOURCES := $(call rf_sources,fence/fencer $(addprefix fence/fencer/,\
-	cache chain gate reservation target))
+	cache gate reservation target))
 
 $(eval $(call rf_program,ringfence-fencer,$(RF_FENCER_SOURCES),$(RF_LIB),libnbd libsodium devmapper))
 

@@ -17,11 +17,7 @@ static bool driver_has_cap(const char *driver, uint32_t caps)
 	return f && rf_fencer_has(f->can, caps);
 }
 
-/*
- * Return true if the volume's active fence makes the array or NBD server reject stale writes.
- * The capability flags in `can` are not enough to decide this, because they combine all fences
- * of the volume, including inactive ones. The active driver must have the capability too.
- */
+/* Return true if the volume's fence makes the array or NBD server reject stale writes. */
 bool rf_status_fences_at_storage(const char *driver, uint32_t can)
 {
 	return driver_has_cap(driver, RF_CAP_ABORTS) && can & RF_FENCE_CAN_EVICT;

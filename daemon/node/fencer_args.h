@@ -7,7 +7,7 @@
 #include "daemon/lib/config/fence_args.h"
 
 /*
- * Return true if at least one fence of the volume can block writes. When this node stops
+ * Return true if the fence of the volume can block writes. When this node stops
  * leading such a volume, the daemon needs the fencer process to confirm that writes are
  * blocked.
  */
@@ -22,12 +22,12 @@ void rf_fencer_build_args(struct rf_fence_args *a, const struct daemon *d, uint3
 /* Return true if the volume's data can be cached in the page cache of this host. */
 bool rf_fencer_has_cache(const struct rf_config_volume *volume);
 /*
- * Append the arguments that name the devices whose page cache the fencer process flushes.
- *
- * Do not move these arguments into rf_fencer_build_args(). A restarted daemon compares a hash
- * of that function's output with the hash from the previous daemon, and gives up its leadership
- * if they differ. New arguments there would therefore cause a failover during an upgrade.
+ * List the settings of the volume's fence. A restarted daemon compares their hash with that in
+ * the checkpoint, and gives up its leadership if they differ. The list must therefore stay as
+ * release 0.4.0 wrote it, whatever the command line becomes.
  */
+void rf_fencer_list_settings(struct rf_fence_args *a, const struct daemon *d, uint32_t volume);
+/* Append the arguments that name the devices whose page cache the fencer process flushes. */
 void rf_fencer_add_cache_args(struct rf_fence_args *a, const struct daemon *d, uint32_t volume);
 
 #endif

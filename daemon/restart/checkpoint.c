@@ -27,8 +27,7 @@
  */
 static bool is_area_argument(const char *arg)
 {
-	return !strncmp(arg, "disk=", 5) || !strncmp(arg, "grace-ms=", 9) ||
-	       !strncmp(arg, "evict-ms=", 9) || !strncmp(arg, "grant-ms=", 9);
+	return !strncmp(arg, "disk=", 5) || !strncmp(arg, "grace-ms=", 9);
 }
 
 void rf_checkpoint_digest_fence(const struct daemon *d, uint32_t volume,
@@ -38,11 +37,10 @@ void rf_checkpoint_digest_fence(const struct daemon *d, uint32_t volume,
 	crypto_generichash_state state;
 	struct rf_fence_args a;
 
-	rf_fencer_build_args(&a, d, volume, false);
+	rf_fencer_list_settings(&a, d, volume);
 	crypto_generichash_init(&state, NULL, 0, sizeof(v->fence_digest));
 	crypto_generichash_update(&state, (const uint8_t *)device, strlen(device) + 1);
-	/* Skip argv[0], because the path of the fencer program may change. */
-	for (unsigned i = 1; i < a.count; i++)
+	for (unsigned i = 0; i < a.count; i++)
 		if (!is_area_argument(a.argv[i]))
 			crypto_generichash_update(&state, (uint8_t *)a.argv[i],
 						  strlen(a.argv[i]) + 1);

@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
-/*
- * Defines the back-off for restarting a fencer process that has exited. The daemon uses it for
- * its fencers. The chain driver, which combines several fences, uses it for its child
- * processes.
- */
+/* Defines the back-off for restarting a fencer process that has exited. */
 #ifndef RINGFENCE_RESTART_H
 #define RINGFENCE_RESTART_H
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # With fence = expiry, the device step of a service must cut its map off before the next leader starts,
-# after a handover and when the daemon hangs. No hook runs here. dmsetup and systemctl are replaced by
+# after a handover and when the daemon hangs. No hook runs here. The map and systemctl are replaced by
 # scripts that record their calls; tests/system/services/guest.sh uses the real ones.
 . "$(dirname "$0")/../lib/lab.sh"
 
@@ -12,12 +12,16 @@ LAB_DATA=$LAB_DEV
 
 mkdir "$LAB/bin"
 cp "$LAB_ROOT"/tools/cli/lib/service/steps/{common,device} "$LAB/bin/"
-cat >"$LAB/bin/dmsetup" <<END
+cat >"$LAB/bin/ringfence" <<END
 #!/bin/sh
-[ "\$1" != create ] || cp -a /run/data "/dev/mapper/\$2"
-echo "\${0##*/} \$*" >>"$LAB/calls"
+[ "\$1 \$2" = "--sys map" ] || exec "$LAB_BIN/ringfence" "\$@"
+[ "\$3" != create ] || cp -a /run/data "/dev/mapper/\$4"
+echo "\$*" >>"$LAB/calls"
 END
-cp "$LAB/bin/dmsetup" "$LAB/bin/systemctl"
+cat >"$LAB/bin/systemctl" <<END
+#!/bin/sh
+echo "systemctl \$*" >>"$LAB/calls"
+END
 chmod +x "$LAB"/bin/*
 
 # Start the step on the leader, with a /dev and a /run of its own.
@@ -32,7 +36,7 @@ start_device() {
 		cp -a /run/null "/run/${0##*/}" /dev/
 		mkdir /dev/mapper
 		exec device start vol0 ""' "$LAB_DATA"
-	expect "the map was cut off too early" [ "$(grep -c wipe_table "$LAB/calls")" = 0 ]
+	expect "the map was cut off too early" [ "$(grep -c 'map close' "$LAB/calls")" = 0 ]
 }
 
 # check_cut_before_next_leader COMMAND...: the command ends the leadership.
@@ -40,7 +44,7 @@ check_cut_before_next_leader() {
 	local next
 	must 20 "a leader" lab_find_leader
 	start_device
-	tool $((3 - LAB_LEADER)) run --timeout 20s vol0 -- grep -q wipe_table "$LAB/calls" &
+	tool $((3 - LAB_LEADER)) run --timeout 20s vol0 -- grep -q 'map close' "$LAB/calls" &
 	next=$!
 	"$@"
 	wait $next || lab_fail "$1: the next leader started before the map was cut off"

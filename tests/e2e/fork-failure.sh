@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Makes process creation fail. A starting daemon must exit with an error. A running daemon whose
 # fencer dies must report that it cannot restart the fencer, remain responsive, and lead again
-# once the restart succeeds. The test repeats this with a chain of two fences.
+# once the restart succeeds.
 . "$(dirname "$0")/../lib/lab.sh"
 
 nofork=$LAB_BUILD/lib/rf-nofork.so
@@ -56,15 +56,4 @@ must 8 "it leads" lab_is_leader 1
 cannot_wait target 'fencer volume=.*: Failed to restart the fencer: Resource temporarily unavailable' 0
 must 15 "it leads again" lab_is_leader 1
 lab_stop_node 1
-
-# A loop device has no reservations, so this node runs its fencers but does not lead.
-lab_disk data 16
-LAB_DATA=$LAB_DEV LAB_FENCE='reservation, gate' lab_conf 1 >"$LAB/node1.conf"
-: >"$LAB/node1.log"
-node
-must 8 "it joins" lab_has_logged 1 ' joined '
-must 8 "the chain starts the reservation fence" has_fencer reservation
-expect "with a chain" has_fencer chain
-cannot_wait reservation 'chain: Failed to restart the fencer process for the reservation fence: Resource temporarily unavailable' 113
-must 30 "the daemon restarts the same chain" lab_has_logged 1 'chain: Restarted the fencer process for the reservation fence'
 say "no-process: said at the start, tried again and again after it"

@@ -56,11 +56,10 @@ _TABLE: list[tuple[str, str]] = [
     ("fence/nbdkit", "daemon/lib/area"),
     ("fence/fencer", "daemon/lib/sys"),
     ("fence/fencer/cache", "fence/fencer daemon/lib/cache daemon/lib/sys"),
-    ("fence/fencer/chain", "cache daemon/lib/format"),
     ("fence/fencer/gate", "cache daemon/lib/area daemon/lib/inflight"),
-    ("fence/fencer/reservation", "cache daemon/lib/format daemon/lib/array"),
+    ("fence/fencer/reservation", "cache gate daemon/lib/format daemon/lib/array"),
     ("fence/fencer/target", "fence/fencer daemon/lib daemon/lib/sys"),
-    ("fence/fencer/main.c", "chain gate reservation target"),
+    ("fence/fencer/main.c", "gate reservation target"),
 
     # The tools use the on-disk records and the control socket.
     ("tools/libringfence", "daemon/lib/cache"),

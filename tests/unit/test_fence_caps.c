@@ -84,7 +84,7 @@ static void table_agrees_with_each_driver(void **state)
 	}
 }
 
-static void a_chain_declares_the_combined_kind(void **state)
+static void a_reservation_with_a_gate_declares_the_combined_kind(void **state)
 {
 	const uint32_t gate = rf_driver_facts("gate")->can,
 		       target = rf_driver_facts("target")->can;
@@ -146,7 +146,7 @@ int main(void)
 		cmocka_unit_test(each_capability_belongs_to_the_expected_kinds),
 		cmocka_unit_test(a_mask_matches_any_of_its_capabilities),
 		cmocka_unit_test(table_agrees_with_each_driver),
-		cmocka_unit_test(a_chain_declares_the_combined_kind),
+		cmocka_unit_test(a_reservation_with_a_gate_declares_the_combined_kind),
 		cmocka_unit_test(a_kind_of_a_later_release_is_only_declared),
 		cmocka_unit_test(an_eviction_by_a_kind_of_a_later_release_proves_nothing),
 		cmocka_unit_test(a_node_with_a_kind_of_a_later_release_is_waited_for),

@@ -8,6 +8,7 @@
 #include "daemon/service/stop/addresses.h"
 #include "daemon/service/stop/shutdown.h"
 #include "daemon/service/stop/writeback.h"
+#include "daemon/lib/sys/helper.h"
 #include "daemon/lib/sys/program.h"
 #include "system_calls.h"
 #include "tools/common/control_client.h"
@@ -89,6 +90,15 @@ static int stop_shutdown_programs(void)
 	return RF_EXIT_NO;
 }
 
+/* The fencer manages the linear maps of a service, because it also closes them by itself. */
+static int run_map_command(char **argv)
+{
+	const char *fencer = rf_helper_path("ringfence-fencer");
+
+	execlp(fencer, fencer, "--map", argv[0], argv[1], argv[2], NULL);
+	return fail(EXIT_NOT_RUN, "Failed to run %s: %m", fencer);
+}
+
 int system_calls_run(int argc, char **argv)
 {
 	struct service_address address;
@@ -107,10 +117,13 @@ int system_calls_run(int argc, char **argv)
 		return flush_paths(syncfs, argv + 1);
 	if (argc > 2 && !strcmp(argv[0], "limit") && parse_ms(argv[1], true, &ms))
 		return run_with_limit(argv + 2, ms);
+	if ((argc == 3 || argc == 4) && !strcmp(argv[0], "map"))
+		return run_map_command(argv + 1);
 	if (argc == 2 && !strcmp(argv[0], "unused"))
 		return check_unclaimed(argv[1]);
 	return fail(RF_EXIT_USAGE,
 		    "Invalid arguments. Use --sys fsync PATH..., --sys syncfs PATH..., --sys "
 		    "writeback VOLUME, --sys drop-address ADDRESS/PREFIX, --sys unused DEVICE, "
-		    "--sys stop-programs or --sys limit TIME COMMAND...");
+		    "--sys map ACTION NAME [DEVICE], --sys stop-programs or --sys limit TIME "
+		    "COMMAND...");
 }

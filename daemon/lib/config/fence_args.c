@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/lib/format/fence_caps.h"
 #include "daemon/lib/format/lock_record.h"
 #include "daemon/lib/sys/text.h"
 #include "fence_args.h"
@@ -20,15 +21,39 @@ void rf_fence_args_add(struct rf_fence_args *a, const char *format, ...)
 	a->argv[a->count] = NULL;
 }
 
+static void add_settings(struct rf_fence_args *a, const struct rf_config_volume *v,
+			 const struct rf_driver_facts *f)
+{
+	for (uint32_t i = 0; i < v->settings; i++)
+		if (!strcmp(v->setting[i].fence, f->word))
+			rf_fence_args_add(a, "%s=%s", v->setting[i].key, v->setting[i].value);
+}
+
+static void add_disks(struct rf_fence_args *a, const struct rf_config_area *area)
+{
+	for (uint32_t i = 0; i < area->disks; i++)
+		rf_fence_args_add(a, "disk=%s", area->disk[i]);
+}
+
+void rf_fence_args_add_gate(struct rf_fence_args *a, const struct rf_config *c,
+			    const struct rf_config_volume *v)
+{
+	const struct rf_driver_facts *gate = rf_config_find_fence(v, RF_CAP_MAPS_DEVICE);
+
+	if (!gate) {
+		rf_fence_args_add(a, "map=" RF_DEVICE_STATE_DIR "/%s", v->name);
+		return;
+	}
+	rf_fence_args_add(a, "name=%s", v->gate);
+	add_settings(a, v, gate);
+	add_disks(a, &c->area[v->area]);
+}
+
 void rf_fence_args_add_driver(struct rf_fence_args *a, const struct rf_config *c,
 			      const struct rf_config_volume *v, const struct rf_driver_facts *f,
 			      const struct rf_super *area, uint32_t number)
 {
-	const struct rf_config_area *disks = &c->area[v->area];
-
-	for (uint32_t i = 0; i < v->settings; i++)
-		if (!strcmp(v->setting[i].fence, f->word))
-			rf_fence_args_add(a, "%s=%s", v->setting[i].key, v->setting[i].value);
+	add_settings(a, v, f);
 	if (f->takes & RF_TAKES_GATE)
 		rf_fence_args_add(a, "name=%s", v->gate);
 	for (uint32_t i = 0; f->takes & RF_TAKES_DEVICE && i < v->devices; i++)
@@ -37,8 +62,8 @@ void rf_fence_args_add_driver(struct rf_fence_args *a, const struct rf_config *c
 		rf_fence_args_add(a, "missing-devices=%u", v->missing_devices);
 	if (f->takes & RF_TAKES_COUNT && v->devices > 1)
 		rf_fence_args_add(a, "devices=%u", v->devices);
-	for (uint32_t i = 0; f->takes & RF_TAKES_DISKS && i < disks->disks; i++)
-		rf_fence_args_add(a, "disk=%s", disks->disk[i]);
+	if (f->takes & RF_TAKES_DISKS)
+		add_disks(a, &c->area[v->area]);
 	if (f->takes & RF_TAKES_KEYS)
 		rf_fence_args_add(a, "key-file=%s", c->key_file);
 	if (f->takes & RF_TAKES_GRACE)

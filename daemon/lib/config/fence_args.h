@@ -5,6 +5,9 @@
 
 #include "config.h"
 
+/* The script steps/device of a service keeps its state in a subdirectory for each volume. */
+#define RF_DEVICE_STATE_DIR "/run/ringfence-devices"
+
 /*
  * Maximum number of command line arguments of a fencer process. It is an upper bound on the
  * fence settings, fence names, devices and quorum disks, plus the fixed arguments.
@@ -30,5 +33,11 @@ void rf_fence_args_add(struct rf_fence_args *a, const char *format, ...)
 void rf_fence_args_add_driver(struct rf_fence_args *a, const struct rf_config *c,
 			      const struct rf_config_volume *v, const struct rf_driver_facts *f,
 			      const struct rf_super *area, uint32_t number);
+/*
+ * Appends the arguments that give the reservation fence of a volume its gate: the gate with a
+ * deadline if the configuration lists it, and otherwise the maps of the volume's service.
+ */
+void rf_fence_args_add_gate(struct rf_fence_args *a, const struct rf_config *c,
+			    const struct rf_config_volume *v);
 
 #endif

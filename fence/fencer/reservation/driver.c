@@ -17,6 +17,7 @@
 #include "daemon/lib/cache/page_cache.h"
 #include "fence/fencer/params.h"
 #include "daemon/lib/sys/uevents.h"
+#include "gate.h"
 #include "inspection.h"
 #include "pool.h"
 #include "probe.h"
@@ -641,22 +642,7 @@ static int start_reserved_devices(void **state, char *const *params, char *err,
 	return rf_multi_device_start(&device_driver, state, params, err, err_bytes);
 }
 
-const struct rf_driver rf_driver_reservation = {
-	.name = "reservation",
-	.help = "  reservation          Fence with a SCSI or NVMe persistent reservation\n"
-		"    device=PATH        Reserve this LUN or multipath device (repeatable)\n"
-		"    missing-devices=N  Tolerate this many unreachable devices (default 0)\n"
-		"    area=HEX           Set the ID of the quorum area (32 hexadecimal digits)\n"
-		"    volume=N node=N    Set the volume number and the node ID\n"
-		"    pool-host=N        Serve the host lease of node N in a pool\n"
-		"    pool-self=N        Set the node ID of this host in the pool\n"
-		"    grace-ms=N         Wait this long after an unconfirmed abort (default "
-		"2000)\n"
-		"    abort-ms=N         Assume that an abort can run this long (default "
-		"30000)\n"
-		"    drain=METHOD       End old writes by auto, abort or reset\n"
-		"    check-ms=N         Check the reservation at this interval (default "
-		"1000)\n",
+const struct rf_driver rf_driver_array = {
 	.can = rf_can_reservation,
 	.start = start_reserved_devices,
 	.begin = rf_multi_device_begin,

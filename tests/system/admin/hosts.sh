@@ -53,17 +53,16 @@ install_ssh() {
 }
 
 # Containers cannot have their own device-mapper, so a second loop device replaces the linear map of a service.
-install_dmsetup() {
-	rm -f "$MACHINE/usr/sbin/dmsetup"
-	cat >"$MACHINE/usr/sbin/dmsetup" <<-'END'
+# Only the units have /usr/local/sbin before /usr/bin in their PATH.
+replace_maps() {
+	install -D /dev/stdin "$MACHINE/usr/local/sbin/ringfence" <<-'END'
 		#!/bin/sh
-		case $1 in
-		create) mkdir -p /dev/mapper && ln -s /dev/data-map "/dev/mapper/$2" ;;
-		info) test -L "/dev/mapper/$2" ;;
-		remove) rm "/dev/mapper/$2" ;;
+		[ "$1 $2" = "--sys map" ] || exec /usr/bin/ringfence "$@"
+		case $3 in
+		create) mkdir -p /dev/mapper && ln -s /dev/data-map "/dev/mapper/$4" ;;
+		remove) rm -f "/dev/mapper/$4" ;;
 		esac
 	END
-	chmod +x "$MACHINE/usr/sbin/dmsetup"
 }
 
 make_host() {
@@ -85,7 +84,7 @@ make_host() {
 	rm -rf "$MACHINE"/lib/systemd/system-generators "$MACHINE"/lib/systemd/system/*.timer
 	find "$MACHINE/lib/systemd/system" -maxdepth 1 -name '*.service' ! -name 'ringfence*' ! -name 'dbus*' \
 		! -name 'systemd-journal*' ! -name 'systemd-tmpfiles*' ! -name 'dropbear*' -delete
-	install_dmsetup
+	replace_maps
 	install_app "$1"
 	machine_boot "$LAB_TAG-n$n" "$1"
 	expect_exit 0 in_machine systemctl enable --now dropbear-lab

@@ -400,7 +400,6 @@ int spec_check_programs(const struct service_spec *r)
 		{r->data_path == DATA_PATH_NBD && !is_program_installed("nbdfuse"),
 		 "nbd-client",
 		 {"nbd-client", "nbd"}},
-		{r->data_path == DATA_PATH_LUN, "dmsetup", {"dmsetup", "device-mapper"}},
 		{r->mkfs && !strcmp(r->mkfs, "xfs"), "mkfs.xfs", {"xfsprogs"}},
 		{r->mkfs && !strcmp(r->mkfs, "ext4"), "mkfs.ext4", {"e2fsprogs"}},
 		{r->group != NULL, "vgchange", {"lvm2"}},
