@@ -23,6 +23,8 @@
 #include "hold_state.h"
 
 #define ID_BYTES 256u
+#define SETTLE_POLLS 25u
+#define SETTLE_POLL_US 20000u
 
 /* The file contains each member on one line, with the disk on the first. */
 struct withdrawal {
@@ -295,12 +297,49 @@ static int restore_by_reload(const struct withdrawal *w, const struct restoratio
 	if (rf_pr_filter_table(r->table, is_missing_from, w->table, table))
 		return -ESTALE;
 	rc = rf_pr_filter_table(w->table, returns_to_table, r, table);
-	return rc < 0 ? rc : rf_pr_multipath_load_table(r->map, table);
+	if (rc < 0 || (rc = rf_pr_multipath_load_table(r->map, table)))
+		return rc;
+	return rf_pr_multipath_set_queueing(r->map, strstr(r->table, " queue_if_no_path "));
+}
+
+/*
+ * Before Linux 6.11, a table without paths has no write cache (dm_table_set_restrictions()), so
+ * the kernel has dropped the flushes and FUA flags of that time. Flush the writes that were
+ * queued. Without a key, the flush fails harmlessly.
+ */
+static void make_up_for_flushes(dev_t map)
+{
+	struct rf_block block;
+	char node[NAME_MAX + 8];
+	int fd;
+
+	if (rf_block_find(&block, "/sys", map))
+		return;
+	for (unsigned n = 0; n < SETTLE_POLLS; n++) {
+		usleep(SETTLE_POLL_US);
+		if (rf_block_matches(&block, "inflight", "* 0"))
+			break;
+	}
+	snprintf(node, sizeof(node), "/dev/%s", rf_block_name(&block));
+	fd = open(node, O_RDONLY | O_CLOEXEC);
+	if (fd >= 0) {
+		fdatasync(fd);
+		close(fd);
+	}
+}
+
+static bool sends_flushes(dev_t map)
+{
+	struct rf_block block;
+
+	return map && !rf_block_find(&block, "/sys", map) &&
+	       rf_block_matches(&block, "queue/write_cache", "write back");
 }
 
 static int return_to_map(const struct withdrawal *w, const struct lun_identity *lun)
 {
 	struct restoration r = {.map = lun->map, .path = get_number(&w->disk)};
+	const bool had_flushes = sends_flushes(r.map);
 	int rc = r.map ? rf_pr_multipath_read_table(r.map, r.table) : 0;
 
 	if (rc || rf_pr_table_has_path(r.table, r.path))
@@ -309,7 +348,10 @@ static int return_to_map(const struct withdrawal *w, const struct lun_identity *
 	rc = rf_pr_multipathd_add(&w->disk);
 	if (rc || !r.map)
 		return rc;
-	return rf_pr_multipath_read_table(r.map, r.table) ?: restore_by_reload(w, &r);
+	rc = rf_pr_multipath_read_table(r.map, r.table) ?: restore_by_reload(w, &r);
+	if (!had_flushes && sends_flushes(r.map))
+		make_up_for_flushes(r.map);
+	return rc;
 }
 
 static int restore_path(void *host, const struct rf_pr_blockdev *path)
