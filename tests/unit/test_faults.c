@@ -320,7 +320,7 @@ static void takeover_may_wait_for_abort_and_grace(void **state)
 	(void)state;
 	area.area.super.timing.grace_ms = 10000;
 	fail_evictions(EIO, "A path has failed", 1);
-	for (unsigned i = 0; i < 20; i++) {
+	for (unsigned i = 0; i < 35; i++) {
 		fail_evictions(EINPROGRESS, "The abort is running.", 1);
 		fail_evictions(ETIMEDOUT, "timed out", 1);
 	}
@@ -328,7 +328,7 @@ static void takeover_may_wait_for_abort_and_grace(void **state)
 	fail_evictions(ETIMEDOUT, "timed out", 4);
 	assert_int_equal(rf_faults_detect(&daemon_state, 1), RF_FAULT_BIT(RF_FAULT_TAKEOVER));
 	rf_faults_describe(&report, &daemon_state, 1, RF_FAULT_TAKEOVER);
-	assert_non_null(strstr(report.text, "failing for 44 s: The abort is running. Fix"));
+	assert_non_null(strstr(report.text, "failing for 74 s: The abort is running. Fix"));
 }
 
 static void old_failure_does_not_count_for_next_takeover(void **state)
