@@ -1,18 +1,17 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Checks that a cluster on an array that is untested or loses its keys has a leader but is not
-# protected, and that each risk needs its own setting. The mock fencer reports the array.
+# protected, and that each risk needs its own setting.
 . "$(dirname "$0")/../lib/lab.sh"
+lab_use array
 
 lab_begin 2 --quorum survivors --reserve whole
-lab_use_test_fencer 1 2
-# The flags are RF_FENCE_UNTESTED, RF_FENCE_LOSES_KEYS and RF_FENCE_DEFECT.
-echo $((0x1000 | 0x2000 | 0x400)) >"$LAB_DATA.flags"
-echo 1 >"$LAB_DATA.holder"
+LAB_ARRAY_TRAITS=no-aptpl lab_use_array 1 2
+mv "$LAB/host1/lib/ringfence/arrays" "$LAB/results"
+rm "$LAB/host2/lib/ringfence/arrays"
 lab_nodes 1 2
 must 30 "a node leads" lab_find_leader
 epoch=$(lab_epoch "$LAB_LEADER")
-echo "$epoch" >"$LAB_DATA.holder"
 
 is_degraded_by() { # CAUSE
 	local n
@@ -47,7 +46,7 @@ expect_exit 0 tool 1 status --check
 expect_output 'UNTESTED.*LOSES ITS KEYS'
 [ "$(lab_epoch "$LAB_LEADER")" = "$epoch" ] || lab_fail "the leadership has changed"
 
-echo $((0x400)) >"$LAB_DATA.flags"
+sed 's/ write=rejected/ write=accepted/' "$LAB/results" >"$LAB/host$((3 - LAB_LEADER))/lib/ringfence/arrays"
 lab_stop_node $((3 - LAB_LEADER))
 lab_node $((3 - LAB_LEADER))
 must 30 "no setting accepts another defect" \

@@ -11,7 +11,6 @@ $(eval $(call rf_program,rf-no-uring,tests/lib/no_uring.c,,))
 $(eval $(call rf_program,rf-crowd,tests/lib/idle_processes.c,,))
 $(eval $(call rf_program,rf-hold,tests/lib/freeze.c,,))
 $(eval $(call rf_program,rf-lock-client,tests/lib/lock_client.c,libringfence,))
-$(eval $(call rf_program,rf-pool-fencer,tests/lib/pool_fencer.c,,))
 $(eval $(call rf_program,rf-lun-user,tests/lib/lun_user.c,librf-fencer $(RF_LIB),))
 $(eval $(call rf_program,rf-relay,tests/lib/lossy_relay.c,,))
 
@@ -22,6 +21,17 @@ $(B)/lib/rf-limits.so: $(B)/obj/tests/lib/limits.o
 $(B)/lib/rf-swallow.so: $(B)/obj/tests/lib/drop_completions.o
 RF_E2E_EXTRA := $(B)/lib/rf-clockshift.so $(B)/lib/rf-nofork.so $(B)/lib/rf-swallow.so $(B)/lib/rf-limits.so
 -include $(B)/obj/tests/lib/clockshift.d $(B)/obj/tests/lib/nofork.d $(B)/obj/tests/lib/drop_completions.d $(B)/obj/tests/lib/limits.d
+
+# These libraries connect the array model of the simulator to the labs (tests/lib/storage). They have no
+# sanitizer, because Python and the programs of other releases load them.
+RF_ARRAY_LIBRARIES := $(B)/lib/rf-array-host.so $(B)/lib/rf-array-model.so
+RF_BUILT_EXTRA += $(RF_ARRAY_LIBRARIES)
+$(B)/lib/rf-array-host.so: tests/lib/storage/preload.c
+$(B)/lib/rf-array-model.so: tests/lib/storage/model.c $(wildcard tests/sim/reservation/array/*.[ch])
+$(RF_ARRAY_LIBRARIES): tests/lib/storage/request.h
+	$(call say,LD,$@)
+	@mkdir -p $(@D)
+	@$(CC) $(RF_CPPFLAGS) $(filter-out $(SANFLAGS),$(RF_CFLAGS)) -shared -o $@ $(filter %.c,$^)
 
 # The longest test starts first, so that it does not run alone at the end.
 E2E_TESTS := \
@@ -145,6 +155,10 @@ E2E_TESTS := \
 	tests/e2e/pool-hosts.sh \
 	tests/e2e/pool-fencer-hangs.sh \
 	tests/e2e/pool-keys.sh \
+	tests/e2e/pool-leave.sh \
+	tests/e2e/pool-admission.sh \
+	tests/e2e/pool-pending-abort.sh \
+	tests/e2e/late-register.sh \
 	tests/e2e/pool-added-lun.sh \
 	tests/e2e/pool-and-volume.sh \
 	tests/e2e/pool-lease.sh \

@@ -4,6 +4,7 @@
 # Runs tools/lvm/incus/lvchange against real daemons. The mock of lvm takes the lock that lvmlockd would
 # take, and the mock of incus prints files. `make check-incus` runs the same queries against Incus.
 . "$(dirname "$0")/../lib/lab.sh"
+lab_use array
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
 
 LAB_HOST=('' a b)
@@ -61,7 +62,7 @@ activate() { # NODE LV
 expect_refusal() { # LV MESSAGE
 	expect_exit 5 activate 2 "$1"
 	expect_output "$2"
-	expect "a keeps its key" test -e "$LAB_DATA.key1"
+	expect "a keeps its key" lab_has_key 1
 }
 
 expect_refusal_without() { # STEP...
@@ -73,7 +74,7 @@ expect_refusal_without() { # STEP...
 }
 
 lab_begin_pool 2
-lab_use_test_fencer 1 2
+lab_use_array 1 2
 lab_start_pool 1 2
 create_mocks
 client_start lvm1 1
@@ -117,5 +118,5 @@ expect_refusal_without locks members instance expired fence
 
 say "The restart waits for the eviction, but not until the victim has closed its session."
 expect_exit 0 activate 2 $VM
-expect "a has lost its key" test ! -e "$LAB_DATA.key1"
+expect "a has lost its key" lab_has_no_key 1
 expect "a still waits for its session" lab_status_is 1 '.volumes[0].role == "closing"'

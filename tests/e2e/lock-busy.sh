@@ -4,30 +4,25 @@
 # Test the release of a lock while other programs never leave the LUN without a write in flight. The
 # in-flight time exceeds the timeout of an unlock.
 . "$(dirname "$0")/../lib/lab.sh"
+lab_use array
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
 
 lab_begin_pool 2 --lease 5s --in-flight 12s --suspect 2s --isolation 4s
-lab_use_test_fencer 1 2
-mkdir "$LAB_DISKS/slow"
-# Parallel writes could complete together, and would then leave the LUN idle for a moment.
-lab_serve_nbd "$LAB_DISKS/slow/sock" "$LAB/slow.log" --filter=noparallel --filter=delay memory 64M \
-	serialize=all-requests wdelay=50ms
-server=$LAB_NBD_PID
-lab_mount_nbd "$LAB_DISKS/slow/disk" --unix "$LAB_DISKS/slow/sock"
-lab_attach_loop "$LAB_DISKS/slow/disk" --direct-io=on
-ln -sf "$LAB_LOOP" "$LAB_DATA"
+lab_use_array 1 2
+# The LUN takes one write at a time. Writes that complete together would leave it idle for a moment.
+lab_array delay-writes data 50
 lab_start_pool 1 2
-write=(dd if=/dev/zero "of=$LAB_DATA" bs=4k oflag=direct status=none)
+write=(dd if=/dev/zero bs=4k oflag=direct status=none)
 # A busy machine must not keep all writers from sending their next write.
-for _ in {1..16}; do
-	"${LAB_STORAGE_PRIORITY[@]}" "${write[@]}" &
+for n in {1..16}; do
+	"${LAB_STORAGE_PRIORITY[@]}" "${write[@]}" "of=$LAB/host$((n > 12 ? 2 : 1))/data" &
 	LAB_PIDS+=($!) writers+=($!)
 done
 
 # expect_release STATUS SECONDS: a writer exits with STATUS, and its lock moves after at least SECONDS.
 expect_release() {
 	local begin=$SECONDS
-	expect_exit "$1" tool 1 lock pool0 job -c "${write[*]} count=1; exit $1"
+	expect_exit "$1" tool 1 lock pool0 job -c "${write[*]} of=$LAB/host1/data count=1; exit $1"
 	expect "the release has waited for $2 s" [ $((SECONDS - begin)) -ge "$2" ]
 	expect_exit 0 tool 2 lock -n pool0 job true
 }
@@ -42,7 +37,7 @@ kill "${writers[@]}"
 wait "${writers[@]}" 2>/dev/null
 
 say "Without I/O statistics, an idle LUN proves nothing about the writes of a killed program."
-iostats=/sys/block/${LAB_LOOP##*/}/queue/iostats
+iostats=/sys/block/$(basename "$(readlink "$LAB/host1/data")")/queue/iostats
 echo 0 >"$iostats"
 (expect_release 143 12)
 released=$?
@@ -50,8 +45,8 @@ echo 1 >"$iostats"
 expect "the lock has moved after the in-flight time" [ $released = 0 ]
 
 say "The status names a LUN on which only a read hangs."
-kill -STOP "$server"
-dd "if=$LAB_DATA" of=/dev/null bs=4k count=1 iflag=direct status=none &
+lab_array break-path 1 data stall
+dd "if=$LAB/host1/data" of=/dev/null bs=4k count=1 iflag=direct status=none &
 wait_until 30 lab_has_logged 1 lun-stalled
-kill -CONT "$server"
-expect "the hung LUN is reported" lab_has_logged 1 "lun-stalled device=$LAB_DATA"
+lab_array repair-path 1 data
+expect "the hung LUN is reported" lab_has_logged 1 "lun-stalled device=$LAB/host1/data"

@@ -2,16 +2,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # Test when a holder stops on a host that may have been evicted unnoticed (rule LOCK_ISOLATION).
-# The fencer of pool_fencer.c replaces the reservation driver.
 . "$(dirname "$0")/../lib/lab.sh"
+lab_use array
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
 
 lab_begin_pool 2
-lab_use_test_fencer 1 2
-for node in 1 2; do
-	lab_path $node
-	lab_conf $node | sed "s|^device = .*|device = $LAB_DATA|" >"$LAB/node$node.conf"
-done
+lab_use_array 1 2
+lab_path 1
+lab_path 2
 lab_start_pool 1 2
 
 hold_lock 2 unlimited --isolation-timeout 0

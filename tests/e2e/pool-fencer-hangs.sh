@@ -3,6 +3,7 @@
 # Checks that a pool has one fencer, and that the daemon reports and replaces it if it hangs. The host keeps its
 # locks, and the new fencer evicts another host.
 . "$(dirname "$0")/../lib/lab.sh"
+lab_use array
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
 
 hold() {
@@ -12,7 +13,7 @@ hold() {
 
 lab_require_built rf-lock-client
 lab_begin_pool 2 --nodes 8
-lab_use_test_fencer 1 2
+lab_use_array 1 2
 lab_start_pool 1 2
 hold 1
 hold 2

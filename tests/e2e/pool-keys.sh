@@ -1,14 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Checks the warning about a host that has left a pool but still has a key at the array.
-# The fencer of pool_fencer.c replaces the reservation driver.
+# Checks the warning about a host that has left a pool, and whose key its peers fail to remove.
 . "$(dirname "$0")/../lib/lab.sh"
-lab_use pool
+lab_use array pool
 
 leave_with_key() {
-	cp "$LAB_DATA.key2" "$LAB/key2"
+	lab_array refuse 1 data preempt abort
+	lab_array refuse 3 data preempt abort
 	lab_stop_node 2
-	cp "$LAB/key2" "$LAB_DATA.key2"
 	must 20 "node 2 has left" lab_pool_host_is 1 2 left
 }
 
@@ -22,14 +21,13 @@ expect_no_fault() {
 
 LAB_TIMING=(--profile fast --lease 2s)
 lab_begin_pool 3 --nodes 4
-lab_use_test_fencer 1 2 3
+lab_use_array 1 2 3
 lab_path 1
-lab_conf 1 | sed "s|^device = .*|device = $LAB_DATA|" >"$LAB/node1.conf"
 lab_start_pool 1 2 3
 
 say "A host leaves with its key, after another host has left without one."
 lab_stop_node 3
-rm -f "$LAB_DATA.key3"
+must 30 "a peer removes the key of node 3" lab_has_no_key 3
 leave_with_key
 must 30 "the key is reported" has_warning
 expect_exit 0 tool 1 status
@@ -44,8 +42,10 @@ say "The command in the message removes the key, and the host can join again."
 leave_with_key
 must 30 "the key is reported again" has_warning
 expect_exit 1 tool 1 status --check
+lab_array refuse 1 data
+lab_array refuse 3 data
 expect_exit 0 tool 1 fence --config "$LAB/node1.conf" 2 --wait
-expect "the key is removed" test ! -e "$LAB_DATA.key2"
+expect "the key is removed" lab_has_no_key 2
 expect_no_fault
 lab_start_pool 2
 
@@ -56,5 +56,5 @@ lab_path_fail 1 read
 lab_path_fail 1 write
 lab_start_pool 3
 must 20 "node 1 has lost the quorum disk" lab_has_logged 1 storage-lost
-lab_await_status_replies 1 8
+lab_await_key_reads 1 8
 expect_exit 1 lab_has_logged 1 'Node [134] has left the pool but'

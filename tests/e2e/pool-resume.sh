@@ -3,6 +3,7 @@
 # Checks that a host keeps its locks in a pool with fence = reservation across restarts that no
 # state holder process bridges, and that it keeps only the locks whose holders still exist.
 . "$(dirname "$0")/../lib/lab.sh"
+lab_use array
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
 lab_use restart
 
@@ -28,9 +29,8 @@ kill_with_holder() {
 
 lab_require_built rf-lock-client
 lab_begin_pool 2
-lab_use_test_fencer 1 2
-lab_disk other 1
-ln -s "$LAB_DEV" "$LAB/other"
+lab_use_array 1 2
+lab_add_lun other
 lab_disk volume 8
 volume_disk=$LAB_DEV
 expect_exit 0 rf format --cluster lab --nodes 2 --quorum survivors --volume vol0 --profile fast \
@@ -59,9 +59,8 @@ hold_lock 1 job --isolation-timeout 0 --kill-after 100ms
 say "The daemon and its state holder are killed. A holder exits, and the LUN is renamed."
 kill_with_holder
 client_kill gone
-ln -s "$LAB_DATA" "$LAB/alias"
-ln -s "$LAB_DATA.key1" "$LAB/alias.key1"
-sed -i "s|^device = $LAB_DATA|device = $LAB/alias|" "$LAB/node1.conf"
+ln -s "$LAB/host1/data" "$LAB/alias"
+sed -i "s|^device = $LAB/host1/data|device = $LAB/alias|" "$LAB/node1.conf"
 lab_node 1
 must 10 "the lock of the dead holder is released" client_answers b "holders temporary" ok
 client_expect a "holders persistent $LOCAL" "1:$EXCLUSIVE:orphan ok"
@@ -69,10 +68,10 @@ expect_lock_kept
 
 say "A restart adds a LUN in front of the first, and another restart removes it."
 await_volume
-sed -i "s|^device = .*|device = $LAB/other, $LAB/alias|" "$LAB/node1.conf"
+sed -i "s|^device = .*|device = $LAB/host1/other, $LAB/alias|" "$LAB/node1.conf"
 kill_with_holder
 lab_node 1
-must 20 "node 1 registers on the added LUN" test -e "$LAB/other.key1"
+must 20 "node 1 registers on the added LUN" lab_has_key 1 other
 must 20 "node 1 declares both LUNs" lab_has_logged 2 '(2 there, 1 here)'
 expect_lock_kept
 await_volume
@@ -108,11 +107,11 @@ lab_has_exited "$WORKER" && lab_fail "the command of ringfence lock was stopped"
 
 say "The host is evicted while it has no daemon."
 kill_with_holder
-sed -i "s|^device = $LAB/alias|device = $LAB/other|" "$LAB/node1.conf"
+sed -i "s|^device = $LAB/alias|device = $LAB/host1/other|" "$LAB/node1.conf"
 lab_node 1
 expect_exit 78 wait "${LAB_DAEMON[1]}"
 expect "another LUN is refused" lab_has_logged 1 'the list of LUNs has changed completely'
-sed -i "s|^device = $LAB/other|device = $LAB_DATA|" "$LAB/node1.conf"
+sed -i "s|^device = $LAB/host1/other|device = $LAB/host1/data|" "$LAB/node1.conf"
 client_expect b "set kept $EXCLUSIVE"
 lab_node 1
 client_expect a await-loss

@@ -33,6 +33,7 @@
 #   vm          hosts that are virtual machines with a gate; LAB_WHERE=vm selects this part
 #   san         two virtual machines and a storage array, for fence = reservation
 #   qemu        the small VM lab, which boots and stops virtual machines; vm and san are built on it
+#   array       a model of a SCSI array, for fence = reservation on hosts in namespaces
 #   restart     daemon restarts without a service manager
 #   seed        quorum areas with a fixed history
 #   pool        a pool instead of a volume

@@ -4,16 +4,16 @@
 # host does not rejoin before its old session has closed.
 # limit: 400
 . "$(dirname "$0")/../../lib/lab.sh"
+lab_use array
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
 lab_use restart
 
 lab_require_built rf-lock-client
 LAB_MIB=64
 lab_begin_pool 3 --lease 2s --suspect 1s --isolation 2s --reserve whole
-lab_use_test_fencer 1 2 3
-lab_disk data2 1
-ln -s "$LAB_DEV" "$LAB/data2"
-for i in 2 3; do LAB_DATA="$LAB/data, $LAB/data2" lab_conf $i >"$LAB/node$i.conf"; done
+lab_use_array 1 2 3
+lab_add_lun data2
+for i in 2 3; do LAB_DEVICE[i]+=", $LAB/host$i/data2"; done
 lab_start_pool 1 2 3
 client_start old 2
 client_expect old "set one $EXCLUSIVE"
@@ -22,10 +22,10 @@ expect_exit 0 rf change --yes --suspect 1100ms "$LAB_AREA"
 
 echo "Node 1 lacks a LUN of node 2."
 expect_exit 75 tool 1 lock -n "$LAB_POOL" one -- true
-expect "node 1 has not tried the eviction" test ! -e "$LAB/data.key2"
+expect "node 1 has not tried the eviction" lab_has_no_key 2
 lab_stop_node 1
 expect_exit 0 tool 3 lock --timeout 60 "$LAB_POOL" one -- true
-expect "node 2 still has a key" test ! -e "$LAB/data2.key2"
+expect "node 2 still has a key" lab_has_no_key 2 data2
 
 echo "Node 2 waits for its old session, but not for a session that waits for the lease."
 names_old_sessions() { [[ $(tool 2 status 2>&1) = *"sessions of an earlier lease"* ]]; }
@@ -36,6 +36,6 @@ tool 2 lock --timeout 60 "$LAB_POOL" one -- true &
 waiter=$!
 LAB_PIDS+=("$waiter")
 must 30 "the new session waits" has_two_sessions
-expect "node 2 has registered" test ! -e "$LAB/data.key2"
+expect "node 2 has registered" lab_has_no_key 2
 client_kill old
 expect_exit 0 wait "$waiter"

@@ -4,6 +4,7 @@
 # the change. The host must keep its lock.
 # limit: 400
 . "$(dirname "$0")/../../lib/lab.sh"
+lab_use array
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
 lab_use restart
 
@@ -11,7 +12,7 @@ lab_require_built rf-lock-client
 LAB_MIB=64
 lab_conf_more() { printf '%s\n' '[restart]' 'after-crash = yes'; }
 lab_begin_pool 2 --lease 4s --in-flight 4s --slot-timeout 4s --suspect 2s --isolation 4s --reserve whole
-lab_use_test_fencer 1 2
+lab_use_array 1 2
 lab_start_pool 1 2
 client_start a 1
 client_expect a "set one $EXCLUSIVE"

@@ -4,6 +4,7 @@
 # lost or granted twice, also if a host is paused throughout the change.
 # limit: 400
 . "$(dirname "$0")/../../lib/lab.sh"
+lab_use array
 # shellcheck source=tests/e2e/change/fixture.sh
 . "$(dirname "$0")/fixture.sh"
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
@@ -13,7 +14,7 @@ lab_begin_pool 3 --lease 2s --suspect 1s --isolation 2s
 spares 3
 for disk in "$LAB_DISKS"/spare?; do truncate -s 24M "$disk"; done
 for disk in "${spare[@]}"; do losetup -c "$disk"; done
-lab_use_test_fencer 1 2 3 4
+lab_use_array 1 2 3 4
 lab_start_pool 1 2 3
 client_start a 1
 client_start b 2
@@ -53,9 +54,9 @@ echo "A host is paused throughout a change. No lock is granted until that host i
 kill -STOP "${LAB_DAEMON[4]}"
 expect_exit 0 change --lease 2s
 expect_output "Node 4 .* is not responding.*loses its locks"
-expect "node 4 has lost its key without a request" test -e "$LAB_DATA.key4"
+expect "node 4 has lost its key without a request" lab_has_key 4
 client_expect a "set four $EXCLUSIVE"
-expect "node 4 was not fenced" test ! -e "$LAB_DATA.key4"
+expect "node 4 was not fenced" lab_has_no_key 4
 kill -CONT "${LAB_DAEMON[4]}"
 client_expect d await-loss
 client_kill d

@@ -5,6 +5,7 @@
 
 LAB_SECTION=volume  # The type of the section LAB_VOLUME, which is "volume" or "pool".
 LAB_VOLUME_SETTING= # This line is added to the volume section if the type of host needs it.
+LAB_DEVICE=()       # Maps each node to its own data devices, which replace LAB_DATA.
 
 # lab_make_key FILE: generate a cluster key in FILE.
 lab_make_key() {
@@ -23,7 +24,7 @@ lab_conf_more() {
 #   LAB_FENCE     the fence (default: target)
 #   LAB_NETWORK   a line that replaces the multicast groups
 lab_conf() {
-	local i=$1 dev=${LAB_PATH_DEV[$1]:-$LAB_DATA}
+	local i=$1 dev=${LAB_DEVICE[$1]:-${LAB_PATH_DEV[$1]:-$LAB_DATA}}
 	cat <<-END
 		[cluster]
 		name = lab

@@ -6,6 +6,7 @@
 declare -gA LAB_DAEMON # Maps each node to the process ID of its daemon.
 LAB_HOST=()            # Maps each node to its host name, if the test sets one.
 LAB_PROGRAM=()         # Maps each node to a daemon program that replaces the one of this build.
+LAB_ENTER=()           # Maps each node to a wrapper command that prepares its mount namespace.
 
 # lab_socket NODE: print the path of the control socket.
 lab_socket() {
@@ -28,7 +29,7 @@ lab_spawn_daemon() {
 		fi
 		shift 3; exec "$@"' - \
 		"${LAB_HOST[i]-}" "${LAB_FENCE:-target}" "${LAB_PATH_DEV[$i]-}" \
-		${LAB_UNDER-} "${LAB_PROGRAM[i]-$LAB_BIN/ringfenced}" --config "$LAB/node$i.conf" \
+		${LAB_ENTER[i]-} ${LAB_UNDER-} "${LAB_PROGRAM[i]-$LAB_BIN/ringfenced}" --config "$LAB/node$i.conf" \
 		--socket "$(lab_socket "$i")" >>"$LAB/node$i.log" 2>&1 &
 	LAB_DAEMON[$i]=$!
 	LAB_PIDS+=($!)
@@ -187,25 +188,4 @@ lab_count_log_lines() {
 # lab_has_logged_since NODE COUNT PATTERN: do the same as lab_has_logged, but skip COUNT lines.
 lab_has_logged_since() {
 	tail -n "+$(($2 + 1))" "$LAB/node$1.log" | grep -Eq -- "$3"
-}
-
-# lab_use_test_fencer NODE...: give these nodes `fence = reservation` on the device LAB_DATA, with the fencer of
-# pool_fencer.c in place of the driver.
-lab_use_test_fencer() {
-	local i
-	lab_require_built rf-pool-fencer
-	LAB_FENCE=reservation
-	LAB_DATA=$LAB/data
-	lab_disk data 1
-	ln -s "$LAB_DEV" "$LAB_DATA"
-	cp "$LAB_BIN/ringfenced" "$LAB/"
-	cp "$LAB_BIN/rf-pool-fencer" "$LAB/ringfence-fencer"
-	for i in "$@"; do LAB_PROGRAM[i]=$LAB/ringfenced; done
-}
-
-# lab_await_status_replies NODE COUNT: wait for COUNT further status replies of that fencer, which are at least
-# 0.9 s apart.
-lab_await_status_replies() {
-	: >"$LAB_DATA.status$1"
-	must 60 "node $1 polls its fencer" awk "END { exit NR < $2 }" "$LAB_DATA.status$1"
 }

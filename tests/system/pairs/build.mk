@@ -13,7 +13,8 @@ $(B)/bin/rf-pair-client: $(B)/obj/tests/system/pairs/client.o $(B)/lib/libringfe
 	@$(CC) $(RF_CFLAGS) $(CFLAGS) $(RF_LDFLAGS) $(LDFLAGS) -o $@ $^ -luring
 -include $(B)/obj/tests/system/pairs/client.d
 
-pairs_programs = $(addprefix $(B)/bin/,rf-pair-client rf-pool-fencer $(if $(TREE),,ringfence ringfenced))
+pairs_programs = $(RF_ARRAY_LIBRARIES) \
+	$(addprefix $(B)/bin/,rf-pair-client $(if $(TREE),,ringfence ringfenced ringfence-fencer))
 pairs_run = PYTHONDONTWRITEBYTECODE=1 tests/system/pairs/run --seed $(SEED) $(TREE:%=--tree %)
 
 .PHONY: check-pool-pairs

@@ -13,7 +13,10 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
-from fabric import DISKS, LUNS, QUORUM, Array, DiskPath, Switch
+from devices import Keeper
+from fabric import DISKS, LUNS, QUORUM, SCRATCH, Array, Switch
+from host import DiskPath, StorageHost
+from lun import LIBRARIES
 
 # All times are in seconds.
 HEARTBEAT, SUSPECT, LEASE = 1, 4, 5
@@ -23,12 +26,11 @@ COMMAND_TIMEOUT = 150
 MEMBERS = 3  # The pool has one more node ID, for a host that joins.
 FINAL_EXIT_CODES = (64, 65, 77, 78, 107)  # See RestartPreventExitStatus in ringfenced.service.
 
-# The last command keeps the namespaces and the loop devices of the host.
+# The last command keeps the namespaces of the host.
 BOOT_SCRIPT = """
 echo host$0 >/proc/sys/kernel/hostname
-mount -n --bind /run/host$0 /run
-mount -n --bind /run/block /sys/dev/block
-mount -n --bind /run/lib /var/lib
+mount -n --bind $1/lib /var/lib
+mount -n --bind $1/run /run
 echo ready
 exec sleep infinity
 """
@@ -75,7 +77,10 @@ def send_signal(pid: int, number: int) -> None:
 class Host:
     def __init__(self, cluster: "Cluster", node: int) -> None:
         self.cluster, self.node = cluster, node
-        self.paths = {disk: DiskPath(node, disk) for disk in DISKS}
+        self.storage = StorageHost(cluster.array.server, SCRATCH / str(self), node)
+        self.paths = {disk: DiskPath(self.storage, cluster.array.luns[disk]) for disk in DISKS}
+        self.environment = {**os.environ, "LD_PRELOAD": str(LIBRARIES / "rf-array-host.so"),
+                            "RF_LAB_HOST": str(self.storage.directory)}
         self.config = cluster.directory / f"{self}.conf"
         self.log = cluster.directory / f"{self}.log"
         self.init_pid = 0
@@ -92,18 +97,18 @@ class Host:
     def __str__(self) -> str:
         return f"host{self.node}"
 
+    async def attach_disks(self) -> None:
+        self.storage.record_array_test()
+        for disk, path in self.paths.items():
+            await self.storage.add_path(path)
+            self.storage.name_device(f"run/{disk}", path)
+
     def boot(self) -> None:
-        """Creates the devices and namespaces. This function blocks, so it must run in another thread."""
-        run, directory = Path(f"/run/{self}"), self.cluster.directory
-        for name in ("block", "lib/ringfence", "ringfence", "lock"):
-            (run / name).mkdir(parents=True)
-        loops = [path.attach(self.cluster.array.export(path)) for path in self.paths.values()]
-        for path in self.paths.values():
-            path.mock_sysfs(run)
-        init = subprocess.Popen(["unshare", "-mnu", "sh", "-ec", BOOT_SCRIPT, str(self.node)], pass_fds=loops,
+        """Creates the namespaces. This function blocks, so it must run in another thread."""
+        directory = self.cluster.directory
+        (self.storage.directory / "run/ringfence").mkdir()
+        init = subprocess.Popen(["unshare", "-mnu", "sh", "-ec", BOOT_SCRIPT, str(self.node), self.storage.directory],
                                 stdout=subprocess.PIPE)
-        for fd in loops:
-            os.close(fd)
         if not init.stdout or not init.stdout.readline():
             raise Failure("setup", f"{self} failed to boot")
         self.init_pid = init.pid
@@ -123,7 +128,7 @@ class Host:
         with open(self.log, "ab", 0) as log:
             options = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, **options}
             return subprocess.Popen(["nsenter", "-m", "-n", "-u", "-t", str(self.init_pid), *command],
-                                    process_group=0, **options)
+                                    process_group=0, env=self.environment, **options)
 
     async def run_tool(self, *arguments: str) -> tuple[int, str]:
         """Returns the exit status and the output of `ringfence`."""
@@ -198,7 +203,7 @@ class Host:
                 send_signal(pid, number)
 
     def list_registered_luns(self) -> set[str]:
-        return {lun for lun in DISKS[1:] if os.access(f"{self.cluster.directory}/{lun}.key{self.node}", os.F_OK)}
+        return {lun for lun in DISKS[1:] if self.paths[lun].lun.get_key(self.paths[lun].nexus)}
 
     @property
     def reads_quorum(self) -> bool:
@@ -218,9 +223,9 @@ class Host:
 
 
 class Cluster:
-    def __init__(self, directory: Path, host_count: int) -> None:
+    def __init__(self, directory: Path, host_count: int, keeper: Keeper) -> None:
         self.directory = directory
-        self.array = Array(directory)
+        self.array = Array(directory, keeper, self.note, self.report)
         self.switch = Switch(range(1, host_count + 1))
         self.hosts = [Host(self, node) for node in self.switch.ports]
         self.leases = {LEASE}  # Holds both lease times while a change may be in progress.
@@ -258,6 +263,7 @@ class Cluster:
 
     async def start(self) -> None:
         for host in self.hosts:
+            await host.attach_disks()
             await asyncio.to_thread(host.boot)
         await self.hosts[0].run_tool("-q", "keygen", f"{self.directory}/key")
         status, output = await self.hosts[0].run_tool(

@@ -8,7 +8,8 @@ import time
 from collections.abc import Callable, Sequence
 
 from cluster import LEASE, MEMBERS, PROGRESS_TIMEOUT, Failure, Host, read_process_state, wait_until
-from fabric import LUNS, QUORUM, SPARE_LUN, Link
+from fabric import LUNS, QUORUM, SPARE_LUN
+from host import Link
 from workload import Workload
 
 SCOPES = {"one": 1, "two": 2, "all": MEMBERS + 1}
@@ -104,11 +105,11 @@ class StorageFault(LinkFault):
         self.inject(paths)
         if QUORUM not in disks and self.kind == "stall" and self.rng.random() < 0.5:
             # An unrelated program has a dirty page on the hung LUN.
-            self.victim.spawn(*f"dd if=/dev/zero of={paths[0].device} bs=4k seek=999 count=1 status=none".split())
+            self.victim.spawn(*f"dd if=/dev/zero of=/dev/{paths[0].name} bs=4k seek=999 count=1 status=none".split())
         await asyncio.sleep(4)
         for path in paths:
             if not self.was_hit(path):
-                self.victim.spawn(*f"dd if={path.device} of=/dev/null iflag=direct count=1 status=none".split())
+                self.victim.spawn(*f"dd if=/dev/{path.name} of=/dev/null iflag=direct count=1 status=none".split())
 
 
 # ---- holders and waiters ----

@@ -50,7 +50,7 @@ class Oracles:
         self.last_holders: dict[str, Client] = {}
         self.is_overloaded = False
         workload.on_event = self.check_event
-        self.cluster.array.on_lun_write = self.check_write
+        self.cluster.array.luns[LUNS[0]].on_write = self.check_write
 
     async def watch(self) -> None:
         while True:
@@ -103,10 +103,14 @@ class Oracles:
                 if luns and client.is_holding and other.is_holding:
                     self.report("G1-two-holders", f"{client} and {other} can both write to {min(luns)}")
 
-    def check_write(self, data: bytes) -> None:
+    def check_write(self, data: bytes, has_landed: bool) -> None:
         if data.startswith(b"client "):
             self.workload.read_events()
             client = self.workload.clients[int(data[:32].rstrip(b"\0").split()[1])]
+            if not has_landed:
+                if not (self.records[client.host].may_be_evicted or client.host.is_dismissed):
+                    self.report("G2-write-rejected", f"the array rejected a write of {client} on a live host")
+                return
             client.writes += 1
             holder = self.last_holders.get(client.lock, client)
             if holder is not client:

@@ -7,6 +7,7 @@ import time
 from pathlib import Path
 
 from cluster import MEMBERS, SUSPECT, Cluster, Failure, wait_until
+from devices import Keeper
 from events import EVENTS, Change, DaemonRestart, Event
 from oracles import RENEWAL_TIMEOUT, Oracles
 from workload import Workload
@@ -79,10 +80,10 @@ async def run_phases(names: list[str], oracles: Oracles, rng: random.Random) -> 
     await oracles.check_end_state()
 
 
-async def run_pair(pair: str, seed: int, directory: Path) -> None:
+async def run_pair(pair: str, seed: int, directory: Path, keeper: Keeper) -> None:
     """Writes the outcome to result.json. The file is missing if the test itself has failed."""
     names = pair.split("+")
-    cluster = Cluster(directory, MEMBERS + ("join" in names))
+    cluster = Cluster(directory, MEMBERS + ("join" in names), keeper)
     oracles = Oracles(Workload(cluster))
     await cluster.start_task(run_phases(names, oracles, random.Random(f"{pair} {seed}")))
     for task in cluster.tasks:
