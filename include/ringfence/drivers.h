@@ -58,7 +58,8 @@
 	DRIVER(target, "target", \
 	       RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN | RF_FENCE_CAN_EXPECT | RF_FENCE_AT_TARGET, \
 	       RF_TAKES_KEYS | RF_TAKES_FIRST | RF_TAKES_COUNT | RF_NEEDS_SETTING, "uri") \
-	DRIVER(reservation, "reservation", RF_FENCE_CAN_EVICT | RF_FENCE_AT_RESERVATION, \
+	DRIVER(reservation, "reservation", \
+	       RF_FENCE_CAN_EVICT | RF_FENCE_CAN_CONFIRM | RF_FENCE_AT_RESERVATION, \
 	       RF_TAKES_DEVICE | RF_TAKES_GRACE | RF_RESERVES_DEVICE, "drain")
 /* clang-format on */
 

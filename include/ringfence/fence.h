@@ -265,11 +265,6 @@ struct rf_fence_request {
 	__u64 epoch;
 	union {
 		__u64 incarnation;
-		/*
-		 * In an EXPECT request, an older epoch whose writes had all completed when its
-		 * leader released it, or 0.
-		 */
-		__u64 released_epoch;
 		/* Options (RF_FENCE_FLUSH_*) for an immediate flush of the page cache. */
 		__u64 flags;
 		/*

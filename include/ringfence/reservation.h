@@ -6,12 +6,11 @@
  *   55..48  Tag of the volume. If a device of another volume or cluster is attached by
  *           mistake, the tag identifies its keys as foreign.
  *   47..40  Node ID, 1..RF_NODES_MAX.
- *   39      Unsettled flag, which is set until the takeover has been verified. A node
- *           that finds an unsettled key cannot know whether older writes were aborted,
- *           so it waits for the grace period.
+ *   39      Set in the key of a volume, and clear in that of a pool. Release 0.4.0 reads
+ *           this "unsettled" flag as an unfinished takeover or a change of the key.
  *   38..0   Epoch, never 0.
  *
- * `ringfence doctor` briefly registers test keys, which consist of 0x4452 ('DR') and 48 random
+ * The array test registers test keys, which consist of 0x4452 ('DR') and 48 random
  * bits.
  *
  * A key identifies one leadership. PREEMPT names the key that it removes, so it acts as a
@@ -51,7 +50,7 @@ _Static_assert(RF_NODES_MAX <= 0xff, "A node ID must fit in 8 bits of a reservat
 
 /*
  * Returns true if two reservation keys identify the same leadership. The comparison ignores the
- * flag that marks a takeover as not yet verified (unsettled).
+ * unsettled flag, which release 0.4.0 changes within an epoch.
  */
 static inline bool rf_pr_key_same(__u64 a, __u64 b)
 {

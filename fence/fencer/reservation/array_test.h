@@ -3,7 +3,7 @@
 #ifndef RF_FENCE_FENCER_RESERVATION_ARRAY_TEST_H
 #define RF_FENCE_FENCER_RESERVATION_ARRAY_TEST_H
 
-#include "reservation.h"
+#include "probe.h"
 
 /* Return true if `name` is the name of a step. */
 bool rf_pr_is_test_step(const char *name);

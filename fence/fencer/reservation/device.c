@@ -20,13 +20,17 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
+#include "admission.h"
+#include "caching.h"
 #include "device.h"
 #include "fence/fencer/worker.h"
+#include "hold_worker.h"
 #include "host_activity.h"
+#include "multipath.h"
 #include "path_guard.h"
 #include "restrict.h"
 #include "ringfence/error.h"
-#include "sessions.h"
+#include "write_commands.h"
 
 #define PATH_FAILOVER_MS 200u
 #define COMMAND_WAIT_MS 7000u
@@ -35,8 +39,7 @@
 /* A waiting request checks for a more urgent request at this interval. */
 #define URGENT_MS 50u
 #define NEW_PATH_WINDOW_MS 60000u
-/* Some arrays answer the second of two concurrent commands only after 5 s. */
-#define SERIALIZE_THRESHOLD_MS 4000u
+#define POOL_PROBE_MS 3000u /* The other requests of a pool wait for a test of the queues. */
 
 struct rf_pr_dev {
 	const char *name;
@@ -56,13 +59,9 @@ struct rf_pr_dev {
 	struct rf_array array;
 	uint64_t described_ms;     /* The time at which `array` was read, or 0. */
 	struct rf_pr_guard *guard; /* NULL unless rf_pr_dev_guard_paths() has needed it. */
-	bool is_multipath;
-	bool loses_keys; /* See rf_pr_dev_loses_keys(). */
-	/*
-	 * The array is slow with concurrent commands, so commands are sent on one path at a
-	 * time.
-	 */
-	bool is_serialized;
+	dev_t map;                 /* The last known multipath device, or 0. */
+	struct rf_pr_hold_worker *holds; /* NULL until a hold begins or ends. */
+	bool loses_keys;                 /* See rf_pr_dev_loses_keys(). */
 };
 
 struct rf_pr_dev *rf_pr_dev_create(const char *name, bool (*urgent)(void))
@@ -134,6 +133,8 @@ void rf_pr_dev_free(struct rf_pr_dev *d)
 		release_path(d->path[i]);
 	if (d->guard)
 		rf_pr_guard_destroy(d->guard);
+	if (d->holds)
+		rf_pr_hold_worker_destroy(d->holds);
 	if (d->probe)
 		rf_pr_queue_probe_destroy(d->probe);
 	free(d);
@@ -179,6 +180,7 @@ static struct rf_pr_dev_path *create_path(const struct rf_pr_dev *d,
 
 	if (p) {
 		p->blockdev = *n;
+		p->condition.nexus = rf_pr_read_nexus("/sys", n);
 		p->fd = -1;
 		p->is_pool = d->array.is_pool;
 		p->job.collected = true;
@@ -205,6 +207,7 @@ static int list_device_members(struct rf_pr_dev *d, struct rf_pr_blockdev node[R
 	struct stat st;
 	int r = stat(d->name, &st) ? -errno : S_ISBLK(st.st_mode) ? 0 : -ENOTBLK;
 
+	d->number = r ? 0 : st.st_rdev;
 	if (r) {
 		snprintf(err, err_bytes, "%s: %s", d->name, rf_error_text(-r));
 		return r;
@@ -214,10 +217,9 @@ static int list_device_members(struct rf_pr_dev *d, struct rf_pr_blockdev node[R
 	for (int i = 0; i < r; i++)
 		if (!find_path_by_id(d, get_path_id(&node[i])))
 			d->described_ms = 0;
-	d->number = st.st_rdev;
 	describe_array(d, st.st_rdev);
 	if (r > 0)
-		d->is_multipath = node->map;
+		d->map = node->map;
 	return r;
 }
 
@@ -229,10 +231,24 @@ static int discover_blockdevs(struct rf_pr_dev *d, struct rf_pr_blockdev node[RF
 			      char *err, size_t err_bytes)
 {
 	const int r = list_device_members(d, node, err, err_bytes);
+	int count;
 
-	if (!d->is_multipath || dev_now_ms(NULL) >= d->new_path_until_ms)
+	if (r < 0 && r != -ENODEV && r != -ENOENT)
 		return r;
-	return rf_pr_find_same_wwid("/sys", d->array.wwid, node, r > 0 ? r : 0) ?: r;
+	count = rf_pr_find_withdrawn(d->number, d->array.wwid, node, r > 0 ? r : 0);
+	if (count < 0) {
+		snprintf(err, err_bytes, "%s: Failed to list the held paths: %s", d->name,
+			 rf_error_text(-count));
+		return count;
+	}
+	if (count && node->map)
+		d->map = node->map;
+	/* A multipath device without paths does not identify its array. */
+	if (count && !d->described_ms)
+		describe_array(d, makedev(node->major, node->minor));
+	if (d->map && dev_now_ms(NULL) < d->new_path_until_ms)
+		count = rf_pr_find_same_wwid("/sys", d->array.wwid, node, count);
+	return count ?: r;
 }
 
 /*
@@ -242,20 +258,48 @@ static int discover_blockdevs(struct rf_pr_dev *d, struct rf_pr_blockdev node[RF
 static void update_condition(const struct rf_pr_dev *d, struct rf_pr_dev_path *p,
 			     const struct rf_pr_blockdev *n)
 {
-	struct rf_pr_hold hold = {0};
-	uint32_t errors = n->is_passive ? p->blockdev.errors : n->errors;
+	const bool is_changing = d->holds && rf_pr_hold_worker_is_busy(d->holds, n);
+	const uint32_t errors = n->is_passive ? p->blockdev.errors : n->errors;
+	struct rf_pr_guard_state guard = {0};
+	uint64_t key;
 
 	if (d->guard)
-		hold = rf_pr_guard_get_hold(d->guard, n);
-	p->condition.events += n->is_offline || hold.outages != p->outages ||
-			       errors != p->blockdev.errors || errors == RF_PR_ERRORS_UNKNOWN;
+		guard = rf_pr_guard_get_state(d->guard, n);
+	p->condition.events += n->is_offline || guard.outages != p->outages ||
+			       (errors != p->blockdev.errors && !p->has_own_errors) ||
+			       errors == RF_PR_ERRORS_UNKNOWN;
+	p->has_own_errors &= !p->job.collected;
 	p->blockdev.is_offline = n->is_offline;
-	p->condition.is_offline = n->is_offline || hold.is_busy;
-	p->condition.is_held = hold.is_held;
-	p->outages = hold.outages;
+	p->condition.is_offline = n->is_offline || guard.is_down;
+	p->condition.is_passive = n->is_passive;
+	p->condition.is_failed = guard.is_failed;
+	p->condition.is_withdrawn = is_changing || (d->map && rf_pr_is_withdrawn(n));
+	p->condition.is_held = p->condition.is_withdrawn && !is_changing &&
+			       rf_pr_read_hold(&rf_pr_kernel_holds, n, &key) > 0;
+	p->outages = guard.outages;
 	p->blockdev.errors = errors;
 	p->blockdev.is_passive = n->is_passive;
 	p->blockdev.map = n->map;
+}
+
+static int change_holds(struct rf_pr_dev *d, const struct rf_pr_blockdev *path, unsigned count,
+			uint64_t key)
+{
+	if (!d->holds)
+		d->holds = rf_pr_hold_worker_create();
+	return d->holds ? rf_pr_hold_worker_run(d->holds, path, count, key,
+						d->has_urgent_request)
+			: -ENOMEM;
+}
+
+/* The claim of a deleted disk protects nothing. forget_path() remembers its registration. */
+static void release_lost_holds(struct rf_pr_dev *d)
+{
+	struct rf_pr_blockdev path[RF_PR_PATHS_MAX];
+	int count = d->map ? rf_pr_find_lost_holds(d->number, d->array.wwid, path) : 0;
+
+	if (count > 0)
+		change_holds(d, path, (unsigned)count, 0);
 }
 
 static int dev_list_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, size_t err_bytes)
@@ -268,9 +312,9 @@ static int dev_list_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, si
 
 	if (found < 0)
 		return found;
-	/* Other hosts of a pool change the keys, so a read from an earlier request is outdated.
-	 */
-	d->sent += d->array.is_pool;
+	if (!d->waits_for_each_path)
+		release_lost_holds(d);
+	d->sent++; /* A read that began before this listing is outdated. */
 	for (int i = 0; i < found; i++) {
 		struct rf_pr_dev_path *p = find_path_by_id(d, get_path_id(&node[i]));
 
@@ -320,22 +364,71 @@ static void dev_admit_path(void *dev, uint64_t id)
 		rf_pr_guard_admit(d->guard, &p->blockdev, p->outages);
 }
 
+static int dev_hold_paths(void *dev, const uint64_t id[], unsigned count, uint64_t key)
+{
+	struct rf_pr_dev *d = dev;
+	struct rf_pr_blockdev path[RF_PR_PATHS_MAX];
+
+	for (unsigned i = 0; i < count; i++) {
+		path[i] = *rf_pr_dev_get_blockdev(d, id[i]);
+		path[i].map = d->map;
+	}
+	return d->map ? change_holds(d, path, count, key) : -EOPNOTSUPP;
+}
+
+static int dev_release_paths(void *dev, const uint64_t id[], unsigned count)
+{
+	int rc = dev_hold_paths(dev, id, count, 0);
+
+	for (unsigned i = 0; !rc && i < count; i++)
+		dev_admit_path(dev, id[i]);
+	return rc;
+}
+
+int rf_pr_dev_release_all(struct rf_pr_dev *d)
+{
+	uint64_t id[RF_PR_PATHS_MAX];
+	unsigned count = 0;
+
+	release_lost_holds(d);
+	for (unsigned i = 0; i < d->path_count; i++)
+		if (d->path[i]->condition.is_withdrawn)
+			id[count++] = get_path_id(&d->path[i]->blockdev);
+	return count ? dev_release_paths(d, id, count) : 0;
+}
+
+static void dev_fail_queued_io(void *dev)
+{
+	const struct rf_pr_dev *d = dev;
+	bool has_withdrawn = false;
+
+	for (unsigned i = 0; i < d->path_count; i++) {
+		const struct rf_pr_condition *c = &d->path[i]->condition;
+
+		if (!c->is_withdrawn && !c->is_offline && !c->is_failed)
+			return;
+		has_withdrawn |= c->is_withdrawn || (c->is_failed && !c->is_offline);
+	}
+	if (has_withdrawn)
+		rf_pr_multipath_set_queueing(d->map, false);
+}
+
 void rf_pr_dev_guard_paths(const struct rf_pr *p)
 {
 	struct rf_pr_dev *d = p->dev;
 	struct rf_pr_watch w = {.wwid = d->array.wwid,
 				.count = p->path_count,
-				.guards_sessions = p->held_key && d->array.is_iscsi &&
+				.guards_sessions = p->key && d->array.is_iscsi &&
 						   !d->array.target.keeps_sessions,
 				.loses_sessions = d->array.target.forgets_sessions ||
 						  p->has_lost_session};
 
 	for (unsigned i = 0; i < p->path_count; i++) {
 		w.path[i] = rf_pr_dev_get_blockdev(d, p->path[i].id);
-		w.lacks_key[i] = p->held_key && !rf_pr_key_same(p->path[i].key, p->held_key);
-		w.needs_hold[i] = rf_pr_needs_hold(p, i);
+		w.lacks_key[i] = !rf_pr_may_use_path(p, i);
+		w.needs_fail[i] = rf_pr_must_fail_path(p, i);
 	}
-	if (!d->guard && d->is_multipath)
+	if (!d->guard && d->map)
 		d->guard = rf_pr_guard_create();
 	if (d->guard)
 		rf_pr_guard_watch(d->guard, &w);
@@ -346,8 +439,9 @@ bool rf_pr_dev_restrict_commands(struct rf_pr_dev *d)
 	bool is_restricted = true, can_complete_requests = false;
 
 	for (unsigned i = 0; i < d->path_count; i++)
-		can_complete_requests |=
-			!d->path[i]->condition.is_offline && !d->path[i]->condition.is_held;
+		can_complete_requests |= !d->path[i]->condition.is_offline &&
+					 !d->path[i]->condition.is_failed &&
+					 !d->path[i]->condition.is_withdrawn;
 	/* A new limit waits for the queued requests, which may wait for this fencer. */
 	if (can_complete_requests)
 		is_restricted = !rf_pr_restrict_device("/sys", &d->array, d->number);
@@ -362,11 +456,14 @@ bool rf_pr_dev_loses_keys(const struct rf_pr_dev *d)
 	return d->loses_keys;
 }
 
-/* Return true if a job creates, replaces or removes a test key. */
-static bool changes_test_key(const struct rf_pr_job *j)
+/* A disk that appeared while the array rejected this host may not know the write cache. */
+static enum rf_pr_status test_path(struct rf_pr_dev_path *p)
 {
-	return j->type == RF_PR_JOB_COMMAND && j->verb == RF_PR_REGISTER &&
-	       (rf_pr_key_test(j->own) || rf_pr_key_test(j->other));
+	enum rf_pr_status s = rf_pr_test_write(p->fd, &p->blockdev);
+
+	if (s == RF_PR_CONFLICT || s == RF_PR_FAILED || s == RF_PR_ATTENTION)
+		return s;
+	return rf_pr_adopt_write_cache(p->fd, &p->blockdev) == RF_PR_OK ? s : RF_PR_FAILED;
 }
 
 static void run_path_job(void *arg)
@@ -375,18 +472,18 @@ static void run_path_job(void *arg)
 	struct rf_pr_job *j = &p->job;
 	bool nvme = p->blockdev.is_nvme;
 	/* The next fencer process must wait for these commands if this process is killed. */
-	bool is_tracked = p->is_pool ? j->verb == RF_PR_REGISTER && j->own != j->other
-				     : j->verb == RF_PR_PREEMPT_ABORT || changes_test_key(j);
+	bool is_tracked = j->verb == RF_PR_PREEMPT_ABORT ||
+			  (j->verb == RF_PR_REGISTER && j->own != j->other);
 
 	switch (j->type) {
 	case RF_PR_JOB_COMMAND:
 		if (is_tracked)
 			rf_pr_mark_abort(p->fd, true);
-		j->status = nvme ? rf_pr_nvme_command(p, j->verb, j->own, j->other)
-				 : rf_pr_scsi_command(p, j->verb, j->own, j->other);
+		j->status = j->verb == RF_PR_TEST_WRITE ? test_path(p)
+			    : nvme ? rf_pr_nvme_command(p, j->verb, j->own, j->other)
+				   : rf_pr_scsi_command(p, j->verb, j->own, j->other);
 		if (is_tracked)
 			rf_pr_mark_abort(p->fd, false);
-		j->duration_ms = dev_now_ms(NULL) - j->started_ms;
 		return;
 	case RF_PR_JOB_READ_STATE:
 		j->status = nvme ? rf_pr_nvme_read_state(p, &j->state, &j->commands)
@@ -408,14 +505,6 @@ static bool is_path_idle(const struct rf_pr_dev_path *p)
 	return !p->worker || rf_worker_is_idle(p->worker);
 }
 
-static bool has_pending_command(const struct rf_pr_dev *d)
-{
-	for (unsigned i = 0; i < d->path_count; i++)
-		if (!is_path_idle(d->path[i]) && d->path[i]->job.type == RF_PR_JOB_COMMAND)
-			return true;
-	return false;
-}
-
 /* Start a job on the worker of a path. Return false if the worker is busy with another job. */
 static bool start_path_job(struct rf_pr_dev *d, struct rf_pr_dev_path *p, int type,
 			   enum rf_pr_verb verb, uint64_t own, uint64_t other)
@@ -430,7 +519,7 @@ static bool start_path_job(struct rf_pr_dev *d, struct rf_pr_dev_path *p, int ty
 	j->other = other;
 	j->started_ms = dev_now_ms(NULL);
 	j->collected = false;
-	j->was_concurrent = type == RF_PR_JOB_COMMAND && has_pending_command(d);
+	p->has_own_errors |= verb == RF_PR_TEST_WRITE;
 	j->commands = 0;
 	j->avoids_full_status = !d->described_ms || d->array.target.has_unsafe_full_status;
 	j->can_lose_frames = d->array.can_reset && !d->array.is_iscsi;
@@ -458,55 +547,35 @@ static bool has_alternative_path(const struct rf_pr_dev *d, const struct rf_pr_d
 	return false;
 }
 
-/*
- * Detect an array that is very slow when several paths register at once, and then register one
- * path at a time. A command that failed, or that took long enough for a kernel retry, is
- * ignored because it points to a path problem.
- */
-static void detect_serialization(struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
+/* Return how long the caller waits for the job of a path. */
+static unsigned get_patience_ms(const struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
 {
 	const struct rf_pr_job *j = &p->job;
-	/* A REGISTER takes two commands if the array rejects APTPL. */
-	unsigned tries = j->commands ? j->commands : 1;
+	const bool is_command = j->type == RF_PR_JOB_COMMAND;
 
-	if (d->is_serialized || d->path_count < 2 || !j->was_concurrent ||
-	    j->status == RF_PR_FAILED || j->duration_ms < SERIALIZE_THRESHOLD_MS ||
-	    j->duration_ms >= tries * COMMAND_WAIT_MS)
-		return;
-	d->is_serialized = true;
-	fprintf(stderr,
-		"ringfence-fencer: %s: A REGISTER took %u ms while other paths were "
-		"registering. From now on, the paths of %s are registered one at a time.\n",
-		p->blockdev.name, (unsigned)j->duration_ms, d->name);
+	if (is_command && rf_pr_is_abort_verb(j->verb))
+		return d->waits_for_each_path ? RF_ARRAY_ABORT_MS : PATH_FAILOVER_MS;
+	if (d->waits_for_each_path || (is_command && j->verb != RF_PR_TEST_WRITE))
+		return COMMAND_WAIT_MS;
+	return has_alternative_path(d, p) ? PATH_FAILOVER_MS : COMMAND_WAIT_MS;
 }
 
 static enum rf_pr_status wait_for_path_job(struct rf_pr_dev *d, struct rf_pr_dev_path *p)
 {
 	const struct rf_pr_job *j = &p->job;
-	bool is_abort = j->type == RF_PR_JOB_COMMAND && rf_pr_is_abort_verb(j->verb);
-	/* In a pool and on a held path, only a read of the keys can continue on another path.
-	 */
-	bool needs_this_path =
-		d->waits_for_each_path ||
-		((d->array.is_pool || p->condition.is_held) && j->type != RF_PR_JOB_READ_STATE);
 
 	while (!is_path_idle(p)) {
 		uint64_t waited = dev_now_ms(NULL) - j->started_ms;
-		bool has_alternative = !needs_this_path && has_alternative_path(d, p);
-		bool can_yield = is_abort && !d->waits_for_each_path;
-		unsigned limit_ms = is_abort && d->waits_for_each_path ? RF_ARRAY_ABORT_MS
-				    : has_alternative && !is_abort     ? PATH_FAILOVER_MS
-								       : COMMAND_WAIT_MS;
 
-		if (waited >= limit_ms ||
-		    (can_yield && waited >= PATH_FAILOVER_MS && d->has_urgent_request()))
+		if (waited >= get_patience_ms(d, p) ||
+		    (waited >= URGENT_MS && d->has_urgent_request() &&
+		     waited >= PATH_FAILOVER_MS && !d->array.is_pool))
 			return RF_PR_PENDING;
-		rf_workers_wait(can_yield ? URGENT_MS : limit_ms - (unsigned)waited);
+		rf_workers_wait(URGENT_MS);
 	}
 	p->job.collected = true;
 	d->loses_keys |= p->lacks_aptpl || (j->type == RF_PR_JOB_READ_CAPS &&
 					    j->status == RF_PR_OK && !j->caps.aptpl);
-	detect_serialization(d, p);
 	return j->status;
 }
 
@@ -522,23 +591,17 @@ static bool is_command_pending(const struct rf_pr_dev_path *p, enum rf_pr_verb v
 static enum rf_pr_status dev_run_command(void *dev, uint64_t id, enum rf_pr_verb verb,
 					 uint64_t own, uint64_t other)
 {
-	struct rf_pr_dev_path *p = find_path_by_id(dev, id);
+	struct rf_pr_dev *d = dev;
+	struct rf_pr_dev_path *p = find_path_by_id(d, id);
 
-	if (!p || (!is_command_pending(p, verb, own, other) &&
-		   (!is_path_usable(p) ||
-		    !start_path_job(dev, p, RF_PR_JOB_COMMAND, verb, own, other))))
-		return RF_PR_FAILED;
-	return wait_for_path_job(dev, p);
-}
-
-static void dev_submit_command(void *dev, uint64_t id, enum rf_pr_verb verb, uint64_t own,
-			       uint64_t other)
-{
-	struct rf_pr_dev_path *p = find_path_by_id(dev, id);
-
-	if (is_path_usable(p) && !((struct rf_pr_dev *)dev)->is_serialized &&
-	    start_path_job(dev, p, RF_PR_JOB_COMMAND, verb, own, other))
-		p->job.was_concurrent = true;
+	if (p && is_command_pending(p, verb, own, other))
+		return wait_for_path_job(d, p);
+	if (is_path_usable(p) && !is_path_idle(p) && p->job.type != RF_PR_JOB_COMMAND)
+		wait_for_path_job(d, p);
+	if (is_path_usable(p) && start_path_job(d, p, RF_PR_JOB_COMMAND, verb, own, other))
+		return wait_for_path_job(d, p);
+	/* The protocol must know that the command was not sent. A test reports the path. */
+	return d->waits_for_each_path ? RF_PR_FAILED : RF_PR_ATTENTION;
 }
 
 /*
@@ -601,8 +664,9 @@ static bool dev_probe_queues(void *dev)
 
 	if (!d->probe)
 		d->probe = rf_pr_queue_probe_create(d->name);
-	return d->probe &&
-	       rf_pr_queue_probe_run(d->probe, COMMAND_WAIT_MS, d->has_urgent_request);
+	return d->probe && rf_pr_queue_probe_run(
+				   d->probe, d->array.is_pool ? POOL_PROBE_MS : COMMAND_WAIT_MS,
+				   d->has_urgent_request);
 }
 
 static struct rf_pr_activity read_activity(const struct rf_pr_dev *d, bool with_holders)
@@ -652,7 +716,7 @@ static void dev_set_read_only(void *dev, bool is_read_only)
 			d->name, rf_error_text(-rc), d->name);
 }
 
-static bool dev_has_orphaned_abort(void *dev)
+static bool dev_has_orphaned_command(void *dev)
 {
 	const struct rf_pr_dev *d = dev;
 
@@ -686,8 +750,10 @@ const struct rf_pr_ops rf_pr_dev_ops = {
 	.get_array = dev_get_array,
 	.get_condition = dev_get_condition,
 	.admit_path = dev_admit_path,
+	.hold_paths = dev_hold_paths,
+	.release_paths = dev_release_paths,
+	.fail_queued_io = dev_fail_queued_io,
 	.run_command = dev_run_command,
-	.submit_command = dev_submit_command,
 	.read_state = dev_read_state,
 	.read_caps = dev_read_caps,
 	.now_ms = dev_now_ms,
@@ -696,6 +762,6 @@ const struct rf_pr_ops rf_pr_dev_ops = {
 	.probe_queues = dev_probe_queues,
 	.is_idle = dev_is_idle,
 	.set_read_only = dev_set_read_only,
-	.has_orphaned_abort = dev_has_orphaned_abort,
+	.has_orphaned_command = dev_has_orphaned_command,
 	.find_user = dev_find_user,
 };

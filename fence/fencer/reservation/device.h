@@ -9,7 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "reservation.h"
+#include "ops.h"
+#include "parse.h"
 
 #define RF_PR_DATA_BYTES 16384u
 
@@ -18,7 +19,7 @@ struct rf_pr_job {
 	enum { RF_PR_JOB_COMMAND, RF_PR_JOB_READ_STATE, RF_PR_JOB_READ_CAPS } type;
 	enum rf_pr_verb verb;
 	uint64_t own, other;
-	uint64_t started_ms, duration_ms;
+	uint64_t started_ms;
 	/*
 	 * `sequence` is the device's count of reservation commands when this job started. It
 	 * shows whether a later command has made the job's result outdated.
@@ -29,11 +30,6 @@ struct rf_pr_job {
 	 * read.
 	 */
 	bool collected;
-	/*
-	 * True if this reservation command may have overlapped in time with a reservation
-	 * command sent through another path to the same device.
-	 */
-	bool was_concurrent;
 	bool avoids_full_status; /* A read must not send READ FULL STATUS. */
 	bool can_lose_frames;    /* The transport is Fibre Channel or SAS. */
 	bool has_timed_out; /* The last SCSI command of this job got no response in time. */
@@ -46,7 +42,8 @@ struct rf_pr_job {
 struct rf_pr_dev_path {
 	struct rf_pr_blockdev blockdev;
 	struct rf_pr_condition condition;
-	uint32_t outages; /* The guard's count when `condition` was determined. */
+	uint32_t outages;    /* The guard's count when `condition` was determined. */
+	bool has_own_errors; /* A test write may have raised the count of errors. */
 	int fd;
 	bool is_pool;           /* The device belongs to a pool. */
 	bool lacks_full_status; /* The SCSI device does not support READ FULL STATUS. */

@@ -2,7 +2,7 @@
 /*
  * Implements the driver `reservation`, which fences at the array with a persistent reservation
  * whose key contains the epoch (ringfence/reservation.h). This fence also stops writes that
- * have already left a host, and writes of a host that was paused. The takeover is in acquire.c.
+ * have already left a host, and writes of a host that was paused. See reservation.h.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -17,16 +17,19 @@
 #include "daemon/lib/cache/page_cache.h"
 #include "fence/fencer/params.h"
 #include "daemon/lib/sys/uevents.h"
+#include "admission.h"
 #include "gate.h"
 #include "inspection.h"
-#include "pool.h"
+#include "keys.h"
 #include "probe.h"
 
 #define CHECK_MS 1000u
 #define GRACE_MS 2000u
+#define TAKEOVER_WAIT_MS 7000u /* An EVICT for a volume waits this long for the array. */
+#define HOLD_REPORT_MS 5000u   /* The status names a path that has been held this long. */
 /*
  * The normal interval between reservation checks (check-ms) is divided by this number while a
- * path still has to be registered or unregistered.
+ * path still cannot be used.
  */
 #define FAST_CHECK_DIVISOR 10u
 /*
@@ -45,8 +48,15 @@ struct reservation {
 	bool has_open_commands;  /* A command that passes the fence could not be disabled. */
 	uint64_t restricted_key; /* The last key whose grant has renewed the restrictions. */
 	bool has_asked_caps;     /* The array has answered the query for its capabilities. */
-	/* The last logged error of a deferred takeover, a join or an eviction, or 0. */
-	int logged_error;
+	uint64_t deferred_epoch; /* This epoch was opened without the device, or 0. */
+	uint64_t admitted_ms;    /* The time at which the last admission was complete. */
+	uint64_t held_since_ms;  /* Since then, each check has found a held path; or 0. */
+	/* For each lease, the time at which its eviction began, and the last logged outcome. */
+	struct eviction_log {
+		uint64_t epoch, began_ms;
+		int error;
+		bool is_logged;
+	} log[RF_NODES_MAX];
 	/* `epoll_fd` combines `timer_fd` and `uevent_fd`. */
 	int timer_fd, uevent_fd, epoll_fd;
 	/* `unusable_reason` explains why the device cannot be reserved, or is "" if it can. */
@@ -64,7 +74,7 @@ static bool parse_drain_param(void *ctx, const char *value)
 static int parse_reservation_params(struct reservation *r, char *const *params, char *err,
 				    size_t err_bytes)
 {
-	uint32_t self = 0;
+	uint32_t pool = 0;
 	struct rf_param table[] = {
 		{.key = "device", .path = &r->device, .required = true},
 		/* The first device has position 1. All devices of a volume use the same key. */
@@ -77,31 +87,36 @@ static int parse_reservation_params(struct reservation *r, char *const *params, 
 		{.key = "abort-ms", .number = &r->pr.abort_ms, .min = 1, .max = 3600000},
 		{.key = "drain", .parse = parse_drain_param},
 		{.key = "check-ms", .number = &r->check_ms, .min = 50, .max = 60000},
-		{.key = "pool-host", .number = &r->pr.pool.host, .min = 1, .max = RF_NODES_MAX},
-		{.key = "pool-self", .number = &self, .min = 1, .max = RF_NODES_MAX},
+		{.key = "pool", .number = &pool, .max = 1},
 		{.key = NULL},
 	};
 	int rc = rf_params_parse("reservation", table, r, params, err, err_bytes);
 
-	if (rc || (r->pr.pool.host ? self == r->pr.node && !r->missing_max : !self))
+	r->pr.is_pool = pool;
+	r->pr.may_be_missing = r->missing_max;
+	if (rc || !pool || (r->volume + 1 == r->pr.node && !r->missing_max))
 		return rc;
 	snprintf(err, err_bytes,
-		 "Invalid parameters for a pool. Give pool-host=, set pool-self= to the value "
-		 "of node=, and omit missing-devices=");
+		 "Invalid parameters for a pool. Set volume= to the node ID minus 1, and omit "
+		 "missing-devices=");
 	return -EINVAL;
 }
 
-/*
- * Schedule the next check of the reservation. The interval is shorter in these cases:
- * - This node leads and has not fenced the device yet.
- * - This node leads and a path is unregistered. A path that comes back needs the key before
- *   multipath sends writes to it.
- * - This node has lost the leadership and still has to unregister its key.
- */
+/* Return true if this host has an epoch, but a path cannot carry its data yet. */
+static bool has_unusable_path(const struct rf_pr *p)
+{
+	for (unsigned i = 0; p->key && i < p->path_count; i++) {
+		const struct rf_pr_condition *c = &p->path[i].condition;
+
+		if (!rf_pr_may_use_path(p, i) || c->is_failed || c->is_withdrawn)
+			return true;
+	}
+	return false;
+}
+
 static void arm_check_timer(struct reservation *r)
 {
-	bool soon = r->pr.deferred_epoch || r->pr.has_stale_key ||
-		    (r->pr.held_key && r->pr.unregistered_paths);
+	bool soon = r->deferred_epoch || has_unusable_path(&r->pr);
 	uint32_t ms = soon ? r->check_ms / FAST_CHECK_DIVISOR : r->check_ms;
 	struct itimerspec t = {
 		.it_value = {.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000}};
@@ -140,11 +155,10 @@ static int init_reservation(struct reservation *r, char *const *params, char *er
 	r->timer_fd = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
 	r->pr.dev = rf_pr_dev_create(r->device, rf_fencer_has_urgent_request);
 	if (r->timer_fd >= 0 && r->pr.dev) {
-		if (r->pr.pool.host)
+		if (r->pr.is_pool)
 			rf_pr_dev_use_for_pool(r->pr.dev);
 		rf_pr_dev_set_drain(r->pr.dev, r->drain);
-		if (!rf_pr_is_foreign_lease(&r->pr))
-			subscribe_to_uevents(r);
+		subscribe_to_uevents(r);
 		return 0;
 	}
 	snprintf(err, err_bytes,
@@ -171,8 +185,9 @@ static int pr_start(void **state, char *const *params, char *err, size_t err_byt
 		free(r);
 		return rc;
 	}
-	r->pr.state_max_age_ms = STATE_MAX_AGE_CHECKS * r->check_ms;
-	r->pr.tag = rf_pr_tag(r->area, r->pr.pool.host ? 0 : r->volume);
+	r->pr.max_age_ms = STATE_MAX_AGE_CHECKS * r->check_ms;
+	r->pr.tag = rf_pr_tag(r->area, r->pr.is_pool ? 0 : r->volume);
+	rf_pr_start(&r->pr);
 	*state = r;
 	return 0;
 }
@@ -192,11 +207,20 @@ static void ask_capabilities(struct reservation *r)
 	r->has_asked_caps = s != RF_PR_ATTENTION && s != RF_PR_FAILED && s != RF_PR_PENDING;
 }
 
+static const char *find_held_path(const struct rf_pr *p)
+{
+	for (unsigned i = 0; i < p->path_count; i++)
+		if (p->path[i].condition.is_held)
+			return rf_pr_dev_get_blockdev(p->dev, p->path[i].id)->name;
+	return NULL;
+}
+
 static bool run_monitor(struct reservation *r, struct rf_pr_result *a)
 {
 	struct rf_pr *p = &r->pr;
-	bool is_lost = p->pool.host ? rf_pr_pool_monitor(p, a) : rf_pr_monitor(p, a);
+	bool is_lost = rf_pr_monitor(p, a);
 
+	r->held_since_ms = find_held_path(p) ? r->held_since_ms ?: p->listed_ms : 0;
 	r->has_open_commands = !rf_pr_dev_restrict_commands(p->dev);
 	rf_pr_dev_guard_paths(p);
 	ask_capabilities(r);
@@ -209,8 +233,6 @@ static void pr_begin(void *state)
 	struct reservation *r = state;
 	struct rf_pr_result a = {0};
 
-	if (rf_pr_is_foreign_lease(&r->pr))
-		return;
 	/* udev may be holding a path that appeared before this fencer started (await-key). */
 	rf_pr_dev_expect_new_path(r->pr.dev);
 	run_monitor(r, &a);
@@ -276,14 +298,12 @@ static uint32_t pr_get_caps(void *state, char *text, size_t bytes)
 	struct reservation *r = state;
 	uint32_t can = rf_can_reservation;
 
-	if (rf_pr_is_foreign_lease(&r->pr))
-		return can;
 	if (*r->unusable_reason) {
 		snprintf(text, bytes, "%.128s. Use another device or fence",
 			 r->unusable_reason);
 		return 0;
 	}
-	can |= get_array_caps(r, text, bytes) | (r->pr.pool.host ? 0 : RF_FENCE_CAN_EXPECT);
+	can |= get_array_caps(r, text, bytes);
 	if (*r->inspection.unfenced_path) {
 		snprintf(text, bytes,
 			 "The array does not fence this standby on %.16s. It may share the "
@@ -294,12 +314,12 @@ static uint32_t pr_get_caps(void *state, char *text, size_t bytes)
 	return can | (rf_pr_dev_lacks_iostats(r->pr.dev, text, bytes) ? RF_FENCE_UNSAFE : 0);
 }
 
-static void pr_expect(void *state, const struct rf_fence_request *request)
+static void pr_confirm(void *state, const struct rf_fence_request *request)
 {
 	struct reservation *r = state;
 
-	if (request->released_epoch)
-		r->pr.released_epoch = request->released_epoch;
+	if (request->volume == r->volume)
+		rf_pr_confirm(&r->pr, request->epoch, request->read_ns / 1000000);
 }
 
 static void copy_result_to_reply(struct rf_fence_reply *reply, const struct rf_pr_result *a)
@@ -317,23 +337,30 @@ static int pr_event_fd(void *state)
 	return r->epoll_fd >= 0 ? r->epoll_fd : r->timer_fd;
 }
 
-/* Take over the device, and log the duration and the result of the takeover. */
-static void acquire_and_log(struct reservation *r, uint64_t epoch, struct rf_pr_result *a)
+/* Exclude the older epochs of a lease, and log each change of the outcome. */
+static void evict_and_log(struct reservation *r, uint32_t node, uint64_t epoch,
+			  uint64_t evidence, unsigned wait_ms, struct rf_pr_result *a)
 {
-	uint64_t held = r->pr.held_key, since = rf_fencer_now_ms();
+	struct eviction_log *log = &r->log[node - 1];
+	const uint64_t key = r->pr.key;
+	char host[24] = "";
 
-	rf_pr_acquire(&r->pr, epoch, a);
-	/*
-	 * Do not restart the check timer at each lease renewal, or the periodic check of the
-	 * reservation would never run.
-	 */
-	if (r->pr.held_key != held)
+	if (log->epoch != epoch)
+		*log = (struct eviction_log){.epoch = epoch, .began_ms = rf_fencer_now_ms()};
+	rf_pr_evict(&r->pr, node, epoch, evidence, wait_ms, a);
+	if (r->pr.key != key) {
+		r->admitted_ms = rf_pr_now_ms(&r->pr);
 		arm_check_timer(r);
-	if ((a->result != RF_FENCE_OK && !r->pr.is_nonblocking) || r->pr.held_key != held)
-		fprintf(stderr,
-			"ringfence-fencer: reservation epoch=%" PRIu64 " ms=%" PRIu64
-			": %s (%s)\n",
-			epoch, rf_fencer_now_ms() - since, a->text, r->device);
+	}
+	if (log->is_logged && log->error == a->error)
+		return;
+	log->is_logged = true;
+	log->error = a->error;
+	if (r->pr.is_pool)
+		snprintf(host, sizeof(host), "host=%u ", node);
+	fprintf(stderr,
+		"ringfence-fencer: reservation %sepoch=%" PRIu64 " ms=%" PRIu64 ": %s (%s)\n",
+		host, epoch, rf_fencer_now_ms() - log->began_ms, a->text, r->device);
 }
 
 static bool is_device_responding(const struct rf_pr *p)
@@ -346,9 +373,10 @@ static enum rf_device_presence pr_get_presence(void *state)
 {
 	struct reservation *r = state;
 
-	if (r->pr.deferred_epoch)
+	if (r->deferred_epoch)
 		return RF_DEVICE_DEFERRED;
-	return is_device_responding(&r->pr) || rf_pr_find_pending_abort(&r->pr)
+	return is_device_responding(&r->pr) || rf_pr_is_preempting(&r->pr, NULL) ||
+			       rf_pr_has_orphan(&r->pr)
 		       ? RF_DEVICE_PRESENT
 		       : RF_DEVICE_UNREACHABLE;
 }
@@ -358,40 +386,37 @@ static void pr_defer(void *state, uint64_t epoch)
 	struct reservation *r = state;
 	struct rf_pr *p = &r->pr;
 
-	if (epoch == p->deferred_epoch || (epoch && rf_pr_key_epoch(p->held_key) == epoch))
+	if (epoch == r->deferred_epoch || (epoch && rf_pr_key_epoch(p->key) == epoch))
 		return;
-	p->deferred_epoch = epoch;
-	p->held_key = 0;
-	r->logged_error = 0;
+	r->deferred_epoch = epoch;
+	rf_pr_defer(p, epoch);
 	if (epoch)
 		fprintf(stderr,
 			"ringfence-fencer: %s: This node leads without the device, as "
 			"missing-devices allows. The device will be fenced when it responds.\n",
 			r->device);
-	else if (is_device_responding(p))
-		p->ops->set_read_only(p->dev, false);
 	arm_check_timer(r);
 }
 
 /* Continue to take over a device that has returned. Return true if it has a newer epoch. */
 static bool continue_deferred_takeover(struct reservation *r, struct rf_pr_result *a)
 {
-	uint64_t epoch = r->pr.deferred_epoch;
+	struct rf_pr *p = &r->pr;
+	const uint64_t epoch = r->deferred_epoch;
+	/* A restarted fencer can find that its predecessor has fenced the device. */
+	const bool is_inherited = p->exclusion[p->node - 1].epoch != epoch &&
+				  rf_pr_is_holder(p, rf_pr_make_key(p, p->node, epoch));
 
-	r->pr.is_nonblocking = true;
-	acquire_and_log(r, epoch, a);
-	r->pr.is_nonblocking = false;
-	a->epoch = epoch;
-	/*
-	 * udev may have cached blocks that the former leader changed later (rule CACHE_OPEN).
+	if (!p->key && !is_inherited)
+		evict_and_log(r, p->node, epoch, 0, 0, a);
+	/* udev may have cached blocks that the former leader changed later (rule CACHE_OPEN).
 	 */
-	if (a->result == RF_FENCE_OK && !rf_page_cache_drop(r->device))
-		r->pr.deferred_epoch = 0;
-	if (a->error && a->error != EAGAIN && a->error != r->logged_error)
-		fprintf(stderr,
-			"ringfence-fencer: %s: Failed to fence the returned device: %s.\n",
-			r->device, a->text);
-	r->logged_error = a->error;
+	else if ((is_inherited || p->confirmed_ms > r->admitted_ms) &&
+		 !rf_page_cache_drop(r->device))
+		rf_pr_grant(p, epoch, a);
+	if (!p->is_deferred)
+		r->deferred_epoch = 0;
+	a->epoch = epoch;
 	return a->result == RF_FENCE_STALE;
 }
 
@@ -402,15 +427,15 @@ static bool check_reservation(struct reservation *r, struct rf_pr_result *a)
 	bool was_missing = r->missing_max && !is_device_responding(p);
 
 	if (run_monitor(r, a)) {
-		if (!was_missing || rf_pr_count_state_keys(p))
+		if (!was_missing || rf_pr_count_state_keys(&p->state))
 			return true;
 		/*
 		 * The disk has returned without any key, so it was replaced or has lost power.
 		 */
-		p->takeover_key = 0;
+		r->deferred_epoch = 0;
 		pr_defer(r, a->epoch);
 	}
-	return p->deferred_epoch && is_device_responding(p) && continue_deferred_takeover(r, a);
+	return r->deferred_epoch && is_device_responding(p) && continue_deferred_takeover(r, a);
 }
 
 static bool pr_read_event(void *state, struct rf_fence_reply *reply)
@@ -436,61 +461,48 @@ static bool pr_read_event(void *state, struct rf_fence_reply *reply)
 	return lost;
 }
 
-/* Take over the device for a GRANT or EVICT request. */
-static void serve_takeover(struct reservation *r, uint64_t epoch, struct rf_pr_result *a)
+/* In a pool, the volume of an EVICT request selects the host lease. */
+static bool is_valid_request(const struct reservation *r,
+			     const struct rf_fence_request *request)
 {
-	if (r->pr.deferred_epoch) {
+	return request->node == r->pr.node &&
+	       (request->volume == r->volume ||
+		(r->pr.is_pool && request->verb == RF_FENCE_EVICT &&
+		 request->volume < RF_NODES_MAX));
+}
+
+/* Serve EVICT or GRANT. */
+static void serve_takeover(struct reservation *r, const struct rf_fence_request *request,
+			   unsigned wait_ms, struct rf_pr_result *a)
+{
+	struct rf_pr *p = &r->pr;
+	const uint64_t key = p->key;
+
+	if (r->deferred_epoch) {
 		rf_pr_set_result(a, RF_FENCE_FAILED, ENODEV,
 				 "%.100s is missing or not fenced yet", r->device);
-		return;
+	} else if (request->verb == RF_FENCE_EVICT) {
+		evict_and_log(r, p->is_pool ? request->volume + 1 : p->node, request->epoch,
+			      request->evidence, wait_ms, a);
+	} else {
+		rf_pr_grant(p, request->epoch, a);
+		/* A renewal must not restart the timer, or the check would never run. */
+		if (p->key != key)
+			arm_check_timer(r);
 	}
-	acquire_and_log(r, epoch, a);
-	/* The takeover may have used cached keys, so test whether the device still responds. */
-	if (r->missing_max && a->result != RF_FENCE_OK && a->error != EAGAIN &&
-	    is_device_responding(&r->pr) && !rf_pr_is_aborting(&r->pr))
-		rf_pr_read_state(&r->pr);
 }
 
-/* Execute a request for a host lease, and log the result of a join or an eviction. */
-static void serve_pool_request(struct reservation *r, const struct rf_fence_request *request,
-			       struct rf_pr_result *a)
-{
-	uint64_t since = rf_fencer_now_ms();
-
-	if (request->verb == RF_FENCE_EVICT && request->evidence & RF_FENCE_QUIET)
-		rf_pr_set_host_quiet(&r->pr, request->epoch);
-	rf_pr_pool_serve(&r->pr, request->verb, request->epoch, a);
-	if (request->verb != RF_FENCE_EVICT || r->pr.is_nonblocking ||
-	    (a->error && a->error == r->logged_error))
-		return;
-	r->logged_error = a->error;
-	fprintf(stderr,
-		"ringfence-fencer: reservation host=%u epoch=%" PRIu64 " ms=%" PRIu64
-		": %s (%s)\n",
-		r->pr.pool.host, (uint64_t)request->epoch, rf_fencer_now_ms() - since, a->text,
-		r->device);
-}
-
-/*
- * Start to take over the reservation of one LUN, but do not wait for old writes to finish (the
- * grace period). This lets the waits for all LUNs of a volume overlap. Sequential waits could
- * exceed the daemon's timeout for the request.
- */
+/* Begin the exclusion on one LUN without waiting, so that the waits of all LUNs overlap. */
 static bool pr_prepare(void *state, const struct rf_fence_request *request)
 {
 	struct reservation *r = state;
 	struct rf_pr_result a = {.result = RF_FENCE_FAILED};
 
-	if ((request->verb != RF_FENCE_GRANT && request->verb != RF_FENCE_EVICT) ||
-	    request->node != r->pr.node || request->volume != r->volume)
+	/* An EVICT for a pool never waits. */
+	if (request->verb != RF_FENCE_EVICT || r->pr.is_pool || !is_valid_request(r, request))
 		return true;
-	r->pr.is_nonblocking = true;
-	if (r->pr.pool.host)
-		serve_pool_request(r, request, &a);
-	else
-		serve_takeover(r, request->epoch, &a);
-	r->pr.is_nonblocking = false;
-	return a.result == RF_FENCE_OK || a.error == (r->pr.pool.host ? EINPROGRESS : EAGAIN);
+	serve_takeover(r, request, 0, &a);
+	return a.result == RF_FENCE_OK || a.is_waiting;
 }
 
 /*
@@ -514,8 +526,10 @@ static void report_pool_status(const struct rf_pr *p, struct rf_fence_reply *rep
 static void report_reservation_status(struct reservation *r, struct rf_fence_reply *reply)
 {
 	const struct rf_pr *p = &r->pr;
-	uint64_t epoch;
-	bool is_fresh = rf_pr_get_visible_epoch(p, &epoch);
+	const uint64_t epoch = rf_pr_get_newest_epoch(p, p->node), now_ms = rf_pr_now_ms(p);
+	const bool is_fresh =
+		p->is_state_valid && now_ms - p->state_read_ms < p->max_age_ms / 2;
+	const char *held = find_held_path(p);
 
 	reply->result = is_fresh ? RF_FENCE_OK : RF_FENCE_FAILED;
 	reply->error = is_fresh ? 0 : EIO;
@@ -525,7 +539,7 @@ static void report_reservation_status(struct reservation *r, struct rf_fence_rep
 					 "recently. Check the paths to the array");
 	else if (!p->state.is_reserved)
 		rf_reply_set_text(reply, "%u paths, the device is not reserved", p->path_count);
-	else if (p->pool.host)
+	else if (p->is_pool)
 		report_pool_status(p, reply);
 	else
 		rf_reply_set_text(reply,
@@ -533,10 +547,16 @@ static void report_reservation_status(struct reservation *r, struct rf_fence_rep
 				  ", %u registrations, last takeover commands=%u%s",
 				  p->path_count, rf_pr_key_node(p->state.holder),
 				  (uint64_t)rf_pr_key_epoch(p->state.holder), p->state.count,
-				  p->takeover_commands,
-				  p->lacks_abort
+				  p->admission_commands,
+				  p->exclusion[p->node - 1].lacks_abort
 					  ? "; this array does not support PREEMPT AND ABORT"
 					  : "");
+	if (is_fresh && held && r->held_since_ms && now_ms - r->held_since_ms >= HOLD_REPORT_MS)
+		rf_reply_set_text(
+			reply,
+			"Path %s is held until the quorum disks confirm this host's epoch "
+			"and the array accepts the path. Check both",
+			held);
 }
 
 static void serve_request(struct reservation *r, const struct rf_fence_request *request,
@@ -545,19 +565,12 @@ static void serve_request(struct reservation *r, const struct rf_fence_request *
 	struct rf_pr_result a = {
 		.result = RF_FENCE_FAILED, .error = EIO, .epoch = request->epoch};
 
-	if (request->node != r->pr.node || request->volume != r->volume) {
+	if (!is_valid_request(r, request)) {
 		reply->error = EINVAL;
 		rf_reply_set_text(reply,
 				  "Internal error: the request is for node %u, volume %u, but "
 				  "this fencer serves node %u, volume %u",
 				  request->node, request->volume, r->pr.node, r->volume);
-		return;
-	}
-	if (r->pr.pool.host && request->verb != RF_FENCE_PREPARE &&
-	    request->verb != RF_FENCE_MOVE &&
-	    (request->verb != RF_FENCE_STATUS || rf_pr_is_foreign_lease(&r->pr))) {
-		serve_pool_request(r, request, &a);
-		copy_result_to_reply(reply, &a);
 		return;
 	}
 	switch (request->verb) {
@@ -576,10 +589,10 @@ static void serve_request(struct reservation *r, const struct rf_fence_request *
 		return;
 	case RF_FENCE_GRANT:
 	case RF_FENCE_EVICT:
-		serve_takeover(r, request->epoch, &a);
+		serve_takeover(r, request, r->pr.is_pool ? 0 : TAKEOVER_WAIT_MS, &a);
 		break;
 	case RF_FENCE_REVOKE:
-		rf_pr_release(&r->pr, request->epoch, &a);
+		rf_pr_revoke(&r->pr, request->epoch, &a);
 		break;
 	case RF_FENCE_VERIFY:
 		rf_pr_verify(&r->pr, request->epoch, &a);
@@ -596,12 +609,11 @@ static void pr_serve(void *state, const struct rf_fence_request *request,
 	serve_request(r, request, reply);
 	/* The device may have appeared since the last check, and programs write after the
 	 * reply. */
-	if (r->pr.held_key && r->pr.held_key != r->restricted_key) {
+	if (r->pr.key && r->pr.key != r->restricted_key) {
 		r->has_open_commands = !rf_pr_dev_restrict_commands(r->pr.dev);
-		r->restricted_key = r->pr.held_key;
+		r->restricted_key = r->pr.key;
 	}
-	if (!rf_pr_is_foreign_lease(&r->pr))
-		rf_pr_dev_guard_paths(&r->pr);
+	rf_pr_dev_guard_paths(&r->pr);
 }
 
 /* Free the driver. The reservation stays in place until the next leader preempts it. */
@@ -609,7 +621,7 @@ static void pr_stop(void *state)
 {
 	struct reservation *r = state;
 
-	rf_pr_admit_held_paths(&r->pr);
+	rf_pr_open_paths(&r->pr);
 	rf_pr_inspection_free(&r->inspection);
 	rf_pr_dev_free(r->pr.dev);
 	close(r->timer_fd);
@@ -628,7 +640,7 @@ static int start_reserved_devices(void **state, char *const *params, char *err,
 		.start = pr_start,
 		.begin = pr_begin,
 		.get_caps = pr_get_caps,
-		.expect = pr_expect,
+		.confirm = pr_confirm,
 		.prepare = pr_prepare,
 		.is_concurrent = true,
 		.get_presence = pr_get_presence,
@@ -647,7 +659,7 @@ const struct rf_driver rf_driver_array = {
 	.start = start_reserved_devices,
 	.begin = rf_multi_device_begin,
 	.get_caps = rf_multi_device_get_caps,
-	.expect = rf_multi_device_expect,
+	.confirm = rf_multi_device_confirm,
 	.prepare = rf_multi_device_prepare,
 	.serve = rf_multi_device_serve,
 	.event_fd = rf_multi_device_event_fd,

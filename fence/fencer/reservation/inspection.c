@@ -44,7 +44,7 @@ static bool must_be_rejected(const struct rf_pr *p)
 		if (!rf_pr_key_ours(p->state.key[i], p->tag) ||
 		    rf_pr_key_node(p->state.key[i]) == p->node)
 			return false;
-	return p->state.is_reserved && !p->pool.host;
+	return p->state.is_reserved && !p->is_pool;
 }
 
 /* Only success and a reservation conflict are answers. Any other error may be temporary. */

@@ -131,6 +131,7 @@ enum rf_pr_status rf_pr_nvme_command(struct rf_pr_dev_path *p, enum rf_pr_verb v
 		return run_pr_ioctl(p, IOC_PR_PREEMPT_ABORT, &pre);
 	case RF_PR_RESET:
 	case RF_PR_CLEAR:
+	case RF_PR_TEST_WRITE:
 		return RF_PR_UNSUPPORTED;
 	}
 	return RF_PR_FAILED;

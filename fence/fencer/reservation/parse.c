@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "daemon/lib/format/bytes.h"
-#include "reservation.h"
+#include "parse.h"
 #include "ringfence/error.h"
 
 /* FULL_BYTES is the size of a full status descriptor without its transport ID. */

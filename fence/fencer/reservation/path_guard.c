@@ -5,7 +5,7 @@
  * DefaultTime2Wait (2 s) before it logs in again. Within that time, the guard does this:
  *
  * - It fails the path in the multipath device, and keeps multipathd from reinstating it.
- * - It makes the multipath device queue I/O for a while, if it may hold all paths at once.
+ * - It makes the multipath device queue I/O for a while, if it may fail all paths at once.
  *
  * Commands that are already queued on a blocked disk run as soon as the session is back. They
  * return to the multipath device only if the session's recovery timeout expires first
@@ -13,7 +13,7 @@
  * applies to the other LUNs of the session, so it is shortened only for an array that is known
  * to lose registrations.
  *
- * A file in STATE_DIR records each change, so that the next fencer process can undo it.
+ * A file in RF_PR_STATE_DIR records each change, so that the next fencer process can undo it.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -29,15 +29,19 @@
 
 #include "daemon/lib/sys/block.h"
 #include "fence/fencer/driver.h"
+#include "hold.h"
+#include "hold_state.h"
 #include "multipath.h"
 #include "path_guard.h"
 #include "ringfence/error.h"
 
-#define STATE_DIR "/run/ringfence-paths"
+/* Marks a path that the guard has failed. The fencer of an earlier release may have left one.
+ */
+#define FAILED_MARKER "held"
 #define POLL_MS 200u
 /*
- * I/O is queued for this long after a hold has begun, as with `no_path_retry 12`. The time
- * starts again at the end of a hold, because the result of a check that multipathd began during
+ * I/O is queued for this long after a path was failed, as with `no_path_retry 12`. The time
+ * starts again when it is admitted, because the result of a check that multipathd began during
  * the outage can fail the path once more.
  */
 #define QUEUE_MS 60000u
@@ -48,10 +52,10 @@
 struct guarded_path {
 	struct rf_pr_blockdev disk;
 	uint32_t outages;
-	uint32_t held_outage; /* The last outage for which a hold has begun. */
-	bool is_down, is_held, needs_hold;
-	bool is_failed;   /* multipathd has confirmed that it leaves the path failed. */
-	bool is_admitted; /* The driver has ended the hold, but the path is not back yet. */
+	uint32_t failed_outage; /* The last outage for which the path was failed. */
+	bool is_down, is_failed, needs_fail;
+	bool is_applied;  /* multipathd has confirmed that it leaves the path failed. */
+	bool is_admitted; /* The driver has admitted the path, but it is not back yet. */
 	/* The recovery timeout of the session before it was shortened, or "". */
 	char recovery_s[16];
 };
@@ -70,29 +74,23 @@ struct rf_pr_guard {
 	bool is_queueing; /* The guard has made the multipath device queue I/O. */
 };
 
-static void format_marker(char path[64], const char *kind, dev_t device, uint64_t diskseq)
-{
-	snprintf(path, 64, STATE_DIR "/%s-%u:%u-%" PRIu64, kind, major(device), minor(device),
-		 diskseq);
-}
-
 static bool has_marker(const char *kind, dev_t device, uint64_t diskseq)
 {
-	char path[64];
+	char path[RF_PR_STATE_NAME_BYTES];
 
-	format_marker(path, kind, device, diskseq);
+	rf_pr_format_state_name(path, kind, device, diskseq);
 	return !access(path, F_OK);
 }
 
 /* A missing marker only costs a repair by hand after a crash, so errors are ignored. */
 static void set_marker(const char *kind, dev_t device, uint64_t diskseq, bool is_set)
 {
-	char path[64];
+	char path[RF_PR_STATE_NAME_BYTES];
 
-	format_marker(path, kind, device, diskseq);
+	rf_pr_format_state_name(path, kind, device, diskseq);
 	if (!is_set)
 		unlink(path);
-	else if (!mkdir(STATE_DIR, 0755) || errno == EEXIST)
+	else if (!mkdir(RF_PR_STATE_DIR, 0755) || errno == EEXIST)
 		(void)mknod(path, S_IFREG | 0644, 0);
 }
 
@@ -126,22 +124,22 @@ static void adjust_recovery_timeout(struct guarded_path *p, const struct rf_bloc
 	}
 }
 
-static void begin_hold(struct rf_pr_guard *g, struct guarded_path *p)
+static void mark_failed(struct rf_pr_guard *g, struct guarded_path *p)
 {
-	set_marker("held", get_disk_number(p), p->disk.diskseq, true);
-	p->is_held = true;
+	set_marker(FAILED_MARKER, get_disk_number(p), p->disk.diskseq, true);
+	p->is_failed = true;
 	g->queue_until_ms = rf_fencer_now_ms() + QUEUE_MS;
 }
 
 static bool has_working_path(const struct rf_pr_guard *g)
 {
 	for (const struct guarded_path *p = g->path; p < g->path + g->count; p++)
-		if (!p->is_down && !p->is_held)
+		if (!p->is_down && !p->is_failed)
 			return true;
 	return false;
 }
 
-/* Read the state of a path, and begin a hold if its session has failed. */
+/* Read the state of a path, and mark it as failed if its session has failed. */
 static void poll_path(struct rf_pr_guard *g, struct guarded_path *p)
 {
 	struct rf_block disk;
@@ -161,10 +159,10 @@ static void poll_path(struct rf_pr_guard *g, struct guarded_path *p)
 	 * I/O waits on a recovering path. With `no_path_retry fail`, failing the last path
 	 * would end that wait with errors (set_no_path_retry() in libmultipath/structs_vec.c).
 	 */
-	if (g->is_active && is_down && p->held_outage != p->outages &&
+	if (g->is_active && is_down && p->failed_outage != p->outages &&
 	    (g->fails_fast || state == RF_BLOCK_PATH_FAILED || has_working_path(g))) {
-		p->held_outage = p->outages;
-		begin_hold(g, p);
+		p->failed_outage = p->outages;
+		mark_failed(g, p);
 	}
 	/* The kernel refuses to change the timeout of a failed session. */
 	if (!is_down)
@@ -186,17 +184,20 @@ static void update_queueing(struct rf_pr_guard *g)
 	}
 }
 
-/* Fail or reinstate a held path. The lock is dropped meanwhile, so the paths can change. */
-static void apply_hold(struct rf_pr_guard *g, struct guarded_path *p)
+/* Fail or reinstate a marked path. The lock is dropped meanwhile, so the paths can change. */
+static void apply_state(struct rf_pr_guard *g, struct guarded_path *p)
 {
 	const struct guarded_path before = *p;
 	int rc;
 
-	/* A reload of the table reinstates all paths. */
-	if (!p->is_held ||
-	    (!p->is_admitted && p->is_failed && rf_pr_multipath_is_failed(&p->disk)))
+	/* The guard cannot fail a path that is in no table. */
+	if (p->is_failed && !p->is_admitted && rf_pr_is_withdrawn(&p->disk))
 		return;
-	p->is_failed = false;
+	/* A reload of the table reinstates all paths. */
+	if (!p->is_failed ||
+	    (!p->is_admitted && p->is_applied && rf_pr_multipath_is_failed(&p->disk)))
+		return;
+	p->is_applied = false;
 	pthread_mutex_unlock(&g->lock);
 	rc = before.is_admitted ? rf_pr_multipath_reinstate(&before.disk)
 				: rf_pr_multipath_fail(&before.disk);
@@ -214,15 +215,15 @@ static void apply_hold(struct rf_pr_guard *g, struct guarded_path *p)
 	else if (before.is_admitted)
 		fprintf(stderr, "ringfence-fencer: %s: The path is in use again.\n",
 			p->disk.name);
-	else if (!before.is_failed)
+	else if (!before.is_applied)
 		fprintf(stderr,
 			"ringfence-fencer: %s: The path is held back until its registration is "
 			"confirmed.\n",
 			p->disk.name);
-	p->is_failed = !rc && !before.is_admitted;
-	if (!p->is_failed) {
-		p->is_held = p->is_admitted = false;
-		set_marker("held", get_disk_number(p), p->disk.diskseq, false);
+	p->is_applied = !rc && !before.is_admitted;
+	if (!p->is_applied) {
+		p->is_failed = p->is_admitted = false;
+		set_marker(FAILED_MARKER, get_disk_number(p), p->disk.diskseq, false);
 	}
 }
 
@@ -231,7 +232,7 @@ static bool has_work(const struct rf_pr_guard *g)
 	bool is_pending = g->is_active || g->is_queueing;
 
 	for (unsigned i = 0; i < g->count; i++)
-		is_pending |= g->path[i].is_held || *g->path[i].recovery_s;
+		is_pending |= g->path[i].is_failed || *g->path[i].recovery_s;
 	return g->count && is_pending;
 }
 
@@ -249,7 +250,7 @@ static void *run_guard(void *arg)
 		/* Queueing must begin before the last path fails. */
 		update_queueing(g);
 		for (unsigned i = 0; i < g->count; i++)
-			apply_hold(g, &g->path[i]);
+			apply_state(g, &g->path[i]);
 		pthread_mutex_unlock(&g->lock);
 		if (!is_last)
 			usleep(POLL_MS * 1000);
@@ -283,11 +284,11 @@ static void publish_ready_paths(struct rf_pr_guard *g, const struct rf_pr_watch 
 	char path[PATH_MAX], ready[sizeof(g->ready)] = "";
 	int bytes = 0;
 
-	snprintf(path, sizeof(path), STATE_DIR "/ready-%s", w->wwid);
-	if (g->ready_fd < 0 && *w->wwid && (!mkdir(STATE_DIR, 0755) || errno == EEXIST))
+	snprintf(path, sizeof(path), RF_PR_STATE_DIR "/ready-%s", w->wwid);
+	if (g->ready_fd < 0 && *w->wwid && (!mkdir(RF_PR_STATE_DIR, 0755) || errno == EEXIST))
 		g->ready_fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	for (unsigned i = 0; i < w->count; i++)
-		if (w->path[i]->map || !w->lacks_key[i])
+		if ((w->path[i]->map || !w->lacks_key[i]) && !rf_pr_is_withdrawn(w->path[i]))
 			bytes += sprintf(ready + bytes, "%.20s %" PRIu64 "\n", w->path[i]->name,
 					 w->path[i]->diskseq);
 	if (g->ready_fd >= 0 && !flock(g->ready_fd, LOCK_SH | LOCK_NB) &&
@@ -299,7 +300,7 @@ static void publish_ready_paths(struct rf_pr_guard *g, const struct rf_pr_watch 
 void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_watch *w)
 {
 	struct guarded_path current[RF_PR_PATHS_MAX] = {0};
-	bool is_new_hold[RF_PR_PATHS_MAX] = {false};
+	bool is_newly_failed[RF_PR_PATHS_MAX] = {false};
 	unsigned n = 0;
 
 	publish_ready_paths(g, w);
@@ -314,11 +315,12 @@ void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_watch *w)
 		*p = known ? *known : (struct guarded_path){0};
 		p->disk = *disk;
 		if (!known)
-			p->is_held = has_marker("held", get_disk_number(p), disk->diskseq);
-		if (p->is_held && w->guards_sessions && !g->is_active)
+			p->is_failed =
+				has_marker(FAILED_MARKER, get_disk_number(p), disk->diskseq);
+		if (p->is_failed && w->guards_sessions && !g->is_active)
 			g->queue_until_ms = rf_fencer_now_ms() + QUEUE_MS;
-		is_new_hold[n++] = w->needs_hold[i] && !p->needs_hold && !p->is_held;
-		p->needs_hold = w->needs_hold[i] && !p->is_admitted;
+		is_newly_failed[n++] = w->needs_fail[i] && !p->needs_fail && !p->is_failed;
+		p->needs_fail = w->needs_fail[i] && !p->is_admitted;
 	}
 	if (n && !g->count)
 		g->is_queueing |= has_marker("queueing", current->disk.map, 0);
@@ -327,39 +329,29 @@ void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_watch *w)
 	g->is_active = w->guards_sessions;
 	g->fails_fast = w->loses_sessions;
 	for (unsigned i = 0; i < n; i++)
-		if (is_new_hold[i]) {
-			begin_hold(g, &g->path[i]);
-			apply_hold(g, &g->path[i]);
+		if (is_newly_failed[i]) {
+			mark_failed(g, &g->path[i]);
+			apply_state(g, &g->path[i]);
 		}
 	if (has_work(g))
 		pthread_cond_signal(&g->changed);
 	pthread_mutex_unlock(&g->lock);
 }
 
-/* Return true unless sysfs shows that the disk has no write in flight. */
-static bool may_have_writes(const struct rf_pr_blockdev *path)
+struct rf_pr_guard_state rf_pr_guard_get_state(struct rf_pr_guard *g,
+					       const struct rf_pr_blockdev *path)
 {
-	struct rf_block disk;
-
-	return rf_block_find(&disk, "/sys", makedev(path->major, path->minor)) ||
-	       !rf_block_matches(&disk, "inflight", "* 0");
-}
-
-struct rf_pr_hold rf_pr_guard_get_hold(struct rf_pr_guard *g, const struct rf_pr_blockdev *path)
-{
-	struct rf_pr_hold hold = {0};
+	struct rf_pr_guard_state state = {0};
 	const struct guarded_path *p;
 
 	pthread_mutex_lock(&g->lock);
 	p = find_guarded_path(g, path);
 	if (p)
-		hold = (struct rf_pr_hold){.outages = p->outages,
-					   .is_held = p->is_held && !p->is_admitted,
-					   .is_busy = !p->is_failed || p->is_down};
+		state = (struct rf_pr_guard_state){.outages = p->outages,
+						   .is_failed = p->is_failed && !p->is_admitted,
+						   .is_down = p->is_down};
 	pthread_mutex_unlock(&g->lock);
-	hold.is_busy = hold.is_held && (hold.is_busy || !rf_pr_multipath_is_failed(path) ||
-					may_have_writes(path));
-	return hold;
+	return state;
 }
 
 void rf_pr_guard_admit(struct rf_pr_guard *g, const struct rf_pr_blockdev *path,
@@ -369,7 +361,7 @@ void rf_pr_guard_admit(struct rf_pr_guard *g, const struct rf_pr_blockdev *path,
 
 	pthread_mutex_lock(&g->lock);
 	p = find_guarded_path(g, path);
-	if (p && p->is_held && p->outages == outages) {
+	if (p && p->is_failed && p->outages == outages) {
 		p->is_admitted = true;
 		g->queue_until_ms = rf_fencer_now_ms() + QUEUE_MS;
 	}

@@ -13,7 +13,7 @@
 
 #include "daemon/lib/sys/block.h"
 #include "daemon/lib/sys/uevents.h"
-#include "reservation.h"
+#include "paths.h"
 
 #define TEXT_BYTES 512u
 

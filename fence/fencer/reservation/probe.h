@@ -5,6 +5,45 @@
 
 #include "reservation.h"
 
+enum rf_pr_finding {
+	RF_PR_FINDING_PASS,
+	RF_PR_FINDING_WARN,
+	RF_PR_FINDING_FAIL,
+	RF_PR_FINDING_SKIP
+};
+
+struct rf_pr_probe {
+	const struct rf_pr_ops *ops;
+	void *dev;
+	const char *name;
+	/*
+	 * `key` is the temporary reservation key that the test registers on the first I/O path
+	 * of the device. Each further path uses the next higher number (see
+	 * rf_pr_key_for_test()).
+	 */
+	uint64_t key;
+	/* Report one finding. `advice` is the suggested action, or NULL if there is none. */
+	void (*report_finding)(enum rf_pr_finding finding, const char *text,
+			       const char *advice);
+	/*
+	 * Report the key of the reservation holder, or 0 if the device is not reserved. This
+	 * callback may be NULL.
+	 */
+	void (*report_holder)(uint64_t key);
+	/* Report one registration. This callback may be NULL. */
+	void (*report_key)(uint64_t key);
+	/* Report a result for the calling program, such as "ABORT". This callback may be NULL.
+	 */
+	void (*report_fact)(const char *name, unsigned value);
+	bool is_pool; /* If true, the device is tested for use in a pool. */
+};
+
+/*
+ * Test the reservation support of a device and report the findings. The probe registers test
+ * keys and removes them again. It reserves nothing and changes no other key.
+ */
+void rf_pr_probe_device(const struct rf_pr_probe *t);
+
 struct probe_run {
 	const struct rf_pr_probe *probe;
 	uint64_t id[RF_PR_PATHS_MAX];

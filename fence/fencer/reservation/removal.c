@@ -144,6 +144,16 @@ static int check_no_ringfence_keys(struct rf_pr_removal *r, char *err, size_t er
 	return rc;
 }
 
+/* Undo the read-only flag and the holds that a fencer may have left. */
+static int reopen_device(struct rf_pr_removal *r, char *err, size_t err_bytes)
+{
+	r->ops->set_read_only(r->dev, false);
+	if (!rf_pr_dev_release_all(r->dev))
+		return 0;
+	return rf_errmsg(err, err_bytes, -EIO,
+			 "Failed to release a held path. Check `multipath -ll`, and try again");
+}
+
 static bool is_never_urgent(void)
 {
 	return false;
@@ -160,13 +170,12 @@ static int release_device(char *const *params, struct rf_fence_reply *reply)
 	struct rf_param table[] = {
 		{.key = "area", .uuid = area},
 		{.key = "volume", .number = &volume, .max = RF_VOLUMES_MAX - 1},
-		{.key = "pool-host"},
+		{.key = "pool"},
 		{.key = "device", .path = &device, .required = true},
 		/* Accept the other parameters that the driver normally receives. */
 		{.key = "position"},
 		{.key = "missing-devices"},
 		{.key = "node"},
-		{.key = "pool-self"},
 		{.key = "grace-ms"},
 		{.key = "drain"},
 		{.key = NULL},
@@ -186,8 +195,8 @@ static int release_device(char *const *params, struct rf_fence_reply *reply)
 		rf_pr_dev_use_for_pool(r.dev);
 	rc = table[0].given ? rf_pr_remove_keys(&r, err, sizeof(err))
 			    : check_no_ringfence_keys(&r, err, sizeof(err));
-	if (is_pool && !rc)
-		r.ops->set_read_only(r.dev, false);
+	if (table[0].given && !rc)
+		rc = reopen_device(&r, err, sizeof(err));
 	for (unsigned i = 0; !rc && i < r.path_count; i++)
 		rf_pr_forget_restriction("/sys", rf_pr_dev_get_blockdev(r.dev, r.path[i]));
 	rf_pr_dev_free(r.dev);

@@ -139,7 +139,8 @@ static enum rf_pr_status send_scsi_command(struct rf_pr_dev_path *p, uint8_t *cd
 	p->job.has_timed_out = io.duration >= io.timeout && (io.host_status || io.status);
 	*received = io.resid >= 0 && io.resid <= (int)bytes ? bytes - (size_t)io.resid : 0;
 	s = check_scsi_result(p, &io);
-	/* A generic error of an abort can mean that the array lacks the command (aborts.c). */
+	/* A generic error of an abort can mean that the array lacks the command (exclusion.c).
+	 */
 	return is_abort && s == RF_PR_AMBIGUOUS &&
 			       rf_pr_is_temporary_error(io.status, sense, io.sb_len_wr)
 		       ? RF_PR_FAILED
@@ -220,7 +221,7 @@ static bool is_key_listed(struct rf_pr_dev_path *p, size_t received, uint64_t ke
 
 /*
  * Wait until a PREEMPT AND ABORT of `victim` that has timed out cannot be running (rule
- * PR_SLOW_ABORT). If the key is gone, the response was lost, or the array still waits for a
+ * PR_PENDING). If the key is gone, the response was lost, or the array still waits for a
  * write. A logical unit reset covers both cases, because it completes only after all commands
  * have ended (core_tmr_lun_reset() in drivers/target/target_core_tmr.c). The wait also ends if
  * the path fails, like the wait for the response itself.
@@ -246,7 +247,7 @@ static enum rf_pr_status preempt_and_abort(struct rf_pr_dev_path *p, uint64_t ow
 {
 	enum rf_pr_status s = send_pr_out(p, PR_OUT_PREEMPT_ABORT, own, victim, 0);
 
-	if (!RF_RULE(PR_SLOW_ABORT, p->job.has_timed_out))
+	if (!RF_RULE(PR_PENDING, p->job.has_timed_out))
 		return s;
 	end_timed_out_abort(p, victim);
 	return RF_PR_FAILED;
@@ -268,6 +269,8 @@ enum rf_pr_status rf_pr_scsi_command(struct rf_pr_dev_path *p, enum rf_pr_verb v
 		return send_pr_out(p, PR_OUT_CLEAR, own, 0, 0);
 	case RF_PR_RESET:
 		return reset_logical_unit(p);
+	case RF_PR_TEST_WRITE:
+		break;
 	}
 	return RF_PR_FAILED;
 }

@@ -1,0 +1,284 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Admits a whole host for a new epoch. The host is closed and drained, registers its paths,
+ * excludes the older epochs, and tests each path with a write. The daemon then reads the claim
+ * before it sends the first GRANT. After a failure, the keys stay and the host stays closed.
+ *
+ * The fencer never sends REGISTER AND IGNORE EXISTING KEY or CLEAR. A command can take effect
+ * and still return an error, so each step begins with a read of the keys.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "admission.h"
+#include "drain.h"
+#include "exclusion.h"
+#include "keys.h"
+#include "ringfence/rule.h"
+
+bool rf_pr_is_responding(struct rf_pr *p, unsigned path)
+{
+	const struct rf_pr_path *w = &p->path[path];
+	struct rf_pr_state state;
+
+	if (w->condition.is_offline || w->is_pending || rf_pr_now_ms(p) < w->retry_ms)
+		return false;
+	return path == p->preferred_path || rf_pr_read_path(p, path, &state) == RF_PR_OK;
+}
+
+bool rf_pr_is_test_due(const struct rf_pr_path *w)
+{
+	return w->verdict == RF_PR_UNTESTED || w->is_test_due ||
+	       w->verdict_events != w->condition.events;
+}
+
+/* Some arrays report a reservation conflict as an unspecific error. */
+static bool is_refusal(enum rf_pr_status s)
+{
+	return s == RF_PR_CONFLICT || s == RF_PR_AMBIGUOUS;
+}
+
+/* A REGISTER that replaces a key with itself succeeds only on a path that has this key. */
+static enum rf_pr_status identify_key(struct rf_pr *p, unsigned path, uint64_t key)
+{
+	return rf_pr_send(p, path, RF_PR_REGISTER, key, key);
+}
+
+void rf_pr_test_path(struct rf_pr *p, unsigned path, uint64_t key)
+{
+	struct rf_pr_path *w = &p->path[path];
+	const bool can_write = RF_RULE(PR_TEST_WRITE, !w->condition.is_passive);
+	const bool is_identified = w->key == key && w->key_events == w->condition.events;
+	enum rf_pr_status s = RF_PR_OK;
+
+	if (!is_identified && !(can_write && rf_pr_trusts_test_write(p)))
+		s = identify_key(p, path, key);
+	if (s == RF_PR_CONFLICT || (s == RF_PR_AMBIGUOUS && w->verdict != RF_PR_PASSED))
+		rf_pr_set_verdict(p, w, RF_PR_REJECTED);
+	else if (s != RF_PR_OK)
+		rf_pr_back_off(p, w);
+	else if (can_write)
+		rf_pr_send(p, path, RF_PR_TEST_WRITE, 0, 0);
+	else
+		rf_pr_set_verdict(p, w, RF_PR_PASSED);
+}
+
+/*
+ * Give a path `key`, in place of an older key of this host if it has one. A reservation of the
+ * older key passes to the new key. Return true on success.
+ */
+static bool register_path(struct rf_pr *p, unsigned path, uint64_t key)
+{
+	const uint64_t known = p->path[path].key;
+	const uint64_t first = known != key && rf_pr_is_listed(p, known) ? known : 0;
+	enum rf_pr_status s = rf_pr_send(p, path, RF_PR_REGISTER, first, key);
+
+	for (unsigned i = 0; is_refusal(s) && i < p->state.count; i++) {
+		uint64_t listed = p->state.key[i];
+
+		if (listed != first && listed != key && rf_pr_may_be_own_key(p, listed) &&
+		    rf_pr_find_key(&p->state, listed) == i)
+			s = rf_pr_send(p, path, RF_PR_REGISTER, listed, key);
+	}
+	if (is_refusal(s) && first)
+		s = rf_pr_send(p, path, RF_PR_REGISTER, 0, key);
+	/* An earlier REGISTER may have taken effect although it returned an error. */
+	if (is_refusal(s))
+		s = identify_key(p, path, key);
+	return s == RF_PR_OK;
+}
+
+/* Return true if another registration keeps the reservation while a path is unregistered. */
+static bool may_unregister(struct rf_pr *p, unsigned path, uint64_t key)
+{
+	/* RESERVE succeeds only on the path that is the holder (core_scsi3_pro_reserve()). */
+	if (!p->is_pool)
+		return rf_pr_send(p, path, RF_PR_RESERVE, key, 0) == RF_PR_CONFLICT;
+	return rf_pr_read_state(p) && p->state.count > 1;
+}
+
+/*
+ * Linux's SCSI target has one flag that admits all sessions of an initiator on a portal group.
+ * The removal of any of their keys clears it, and only a new registration sets it
+ * (DEF_PR_REG_ACTIVE in drivers/target/target_core_pr.c). A rejected path can thus have the
+ * key.
+ */
+void rf_pr_repair_path(struct rf_pr *p, unsigned path, uint64_t key)
+{
+	struct rf_pr_path *w = &p->path[path];
+	bool is_unregistered = w->key != key || is_refusal(identify_key(p, path, key));
+
+	if (!is_unregistered && !w->is_pending &&
+	    !RF_RULE(PR_KEEP, !may_unregister(p, path, key))) {
+		for (unsigned i = 0; i < p->path_count; i++)
+			p->path[i].is_test_due = true;
+		is_unregistered = rf_pr_send(p, path, RF_PR_REGISTER, key, 0) == RF_PR_OK;
+	}
+	if (is_unregistered)
+		register_path(p, path, key);
+	w->verdict = RF_PR_UNTESTED;
+	if (w->key == key && !w->is_pending)
+		rf_pr_test_path(p, path, key);
+	if (w->verdict != RF_PR_PASSED)
+		rf_pr_back_off(p, w);
+}
+
+uint64_t rf_pr_get_last_change_ms(const struct rf_pr *p)
+{
+	uint64_t last_ms = MAX(p->orphan_ms, p->vanished_ms);
+
+	for (const struct rf_pr_path *w = p->path; w < p->path + p->path_count; w++)
+		last_ms = MAX(last_ms, rf_pr_is_changing(w) ? UINT64_MAX : w->changed_ms);
+	return last_ms;
+}
+
+void rf_pr_forget_changes(struct rf_pr *p)
+{
+	p->orphan_ms = p->vanished_ms = 0;
+	for (unsigned i = 0; i < p->path_count; i++)
+		p->path[i].changed_ms = 0;
+}
+
+static unsigned count_registered_paths(const struct rf_pr *p, uint64_t key)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < p->path_count; i++)
+		count += p->path[i].key == key && !p->path[i].condition.is_offline;
+	return count;
+}
+
+static void send_reserve(struct rf_pr *p, uint64_t key)
+{
+	enum rf_pr_status s = RF_PR_FAILED;
+
+	for (unsigned i = 0; i < p->path_count && s != RF_PR_OK && s != RF_PR_CONFLICT; i++)
+		if (p->path[i].key == key)
+			s = rf_pr_send(p, i, RF_PR_RESERVE, key, 0);
+}
+
+/* The paths register one at a time, because some arrays delay a concurrent command by 5 s. */
+static enum rf_pr_progress register_host(struct rf_pr *p, struct rf_pr_exclusion *e,
+					 uint64_t key, struct rf_pr_result *a)
+{
+	const struct rf_array *array = rf_pr_get_array(p);
+
+	/* A host that still has keys replaces them, and needs a registration to do so. */
+	if (p->is_pool && !rf_pr_get_newest_epoch(p, p->node) &&
+	    !rf_pr_has_room(p, array->is_nvme ? 1 : p->path_count)) {
+		rf_pr_set_result(
+			a, RF_FENCE_FAILED, ENOSPC,
+			"The LUN has %u of at most %u registrations, so this host cannot "
+			"join. Use fewer paths, or retire a host",
+			p->state.count, array->target.registrations_max);
+		return RF_PR_FINISHED;
+	}
+	if (rf_pr_awaits_other_abort(p, e, a))
+		return RF_PR_RETRY;
+	if (!rf_pr_close_host(p, true, a))
+		return RF_PR_FINISHED;
+	rf_pr_release_all_paths(p);
+	e->has_acted = true;
+	for (unsigned i = 0; i < p->path_count; i++) {
+		p->path[i].verdict = RF_PR_UNTESTED;
+		if (rf_pr_is_responding(p, i) && !register_path(p, i, key))
+			rf_pr_back_off(p, &p->path[i]);
+	}
+	rf_pr_set_result(a, RF_FENCE_UNCERTAIN, EIO,
+			 "REGISTER failed on all %u paths (reservation commands=%u). Check the "
+			 "paths and run `ringfence doctor`",
+			 p->path_count, p->commands);
+	return count_registered_paths(p, key) ? RF_PR_CONTINUE : RF_PR_RETRY;
+}
+
+/* Test and repair the paths of the closed host. Return the number of paths that have passed. */
+static unsigned test_all_paths(struct rf_pr *p, uint64_t key)
+{
+	unsigned passed = 0;
+
+	for (unsigned i = 0; i < p->path_count; i++) {
+		const struct rf_pr_path *w = &p->path[i];
+
+		if (w->key != key || w->condition.is_offline || w->is_pending ||
+		    rf_pr_now_ms(p) < w->retry_ms)
+			continue;
+		if (rf_pr_is_test_due(w))
+			rf_pr_test_path(p, i, key);
+		if (w->verdict == RF_PR_REJECTED && !w->is_pending)
+			rf_pr_repair_path(p, i, key);
+	}
+	for (unsigned i = 0; i < p->path_count; i++)
+		passed += p->path[i].verdict == RF_PR_PASSED;
+	return passed;
+}
+
+/* `a` holds the result of the exclusion. */
+static enum rf_pr_progress complete_admission(struct rf_pr *p, uint64_t key,
+					      struct rf_pr_result *a)
+{
+	const unsigned passed = test_all_paths(p, key);
+	char exclusion[sizeof(a->text)];
+
+	/* The last read must show the result, because the key may be that of an older epoch. */
+	if (RF_RULE(PR_LATE, rf_pr_get_last_change_ms(p) >= p->listed_ms)) {
+		rf_pr_wait_for(a, "Waiting for a REGISTER that may still reach the array");
+		p->ops->sleep_ms(p->dev, 1);
+		return rf_pr_get_last_change_ms(p) > rf_pr_now_ms(p) ? RF_PR_RETRY
+								     : RF_PR_CONTINUE;
+	}
+	if (!passed || !rf_pr_is_holder(p, key)) {
+		rf_pr_set_result(
+			a, RF_FENCE_UNCERTAIN, EIO,
+			"The array rejects this host's writes on all %u paths, although it "
+			"has accepted the key. Check the paths and run `ringfence doctor`",
+			p->path_count);
+		return RF_PR_RETRY;
+	}
+	/* Linux's SCSI target has tagged a write with the replaced key, so no abort would find
+	 * it. */
+	if (p->is_read_only && !p->is_pool && !rf_pr_wait_idle(p, a))
+		return RF_PR_FINISHED;
+	/* The daemon's next read of the claim confirms every REGISTER up to this point. */
+	rf_pr_forget_changes(p);
+	p->key = key;
+	p->is_inherited = p->has_rejected_writes = false;
+	p->admission_commands = p->commands;
+	rf_pr_open_paths(p);
+	strcpy(exclusion, a->text);
+	rf_pr_set_result(a, RF_FENCE_OK, 0, "%s on %u of %u paths, commands=%u; %.100s",
+			 p->is_pool ? "This host is registered" : "The device is reserved",
+			 passed, p->path_count, p->commands, exclusion);
+	return RF_PR_FINISHED;
+}
+
+enum rf_pr_progress rf_pr_admit_host(struct rf_pr *p, struct rf_pr_exclusion *e,
+				     struct rf_pr_result *a)
+{
+	const uint64_t key = rf_pr_make_key(p, p->node, e->epoch);
+	enum rf_pr_progress progress;
+
+	if (RF_RULE(PR_PENDING, rf_pr_has_orphan(p)))
+		return rf_pr_wait_for(a, "A command of an earlier fencer process is pending");
+	if (!e->has_acted || !rf_pr_is_listed(p, key) || !count_registered_paths(p, key))
+		return register_host(p, e, key, a);
+	if (!p->state.is_reserved) {
+		send_reserve(p, key);
+		rf_pr_set_result(
+			a, RF_FENCE_UNCERTAIN, EIO,
+			"Failed to reserve the device. Check the paths and run `ringfence "
+			"doctor`");
+		return RF_PR_CONTINUE;
+	}
+	/* A path that the array rejects cannot preempt either. */
+	if (!e->is_sent && e->status == RF_PR_CONFLICT) {
+		e->status = RF_PR_OK;
+		test_all_paths(p, key);
+		return RF_PR_CONTINUE;
+	}
+	progress = rf_pr_exclude(p, e, key, a);
+	return progress == RF_PR_FINISHED && a->result == RF_FENCE_OK
+		       ? complete_admission(p, key, a)
+		       : progress;
+}

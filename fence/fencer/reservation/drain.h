@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Ends the writes of this host. Each function that returns false stores the error in `a`. */
+#ifndef RF_FENCE_FENCER_RESERVATION_DRAIN_H
+#define RF_FENCE_FENCER_RESERVATION_DRAIN_H
+
+#include "reservation.h"
+
+/* Wait briefly until the kernel counts no write on the device. Return true if it counts none.
+ */
+bool rf_pr_wait_idle(struct rf_pr *p, struct rf_pr_result *a);
+/*
+ * Make the LUN read-only, and return true if no earlier write of this host is queued or in
+ * flight. The LUN of a pool must also be unused. See rf_pr_find_user() for `is_joining`.
+ */
+bool rf_pr_close_host(struct rf_pr *p, bool is_joining, struct rf_pr_result *a);
+
+#endif
