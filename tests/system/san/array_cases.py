@@ -3,14 +3,14 @@
 import os
 import re
 import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
 from typing import NamedTuple
 
-from arrays import PORTALS, AluaLio, FibreChannel, Lio, Tgt
-from clusters import CANARY_BYTES, RECOVERY_S, Cluster, Pool, Volume
+from admission_cases import add_late_path, kill_holding_fencer, pause_before_register
+from arrays import PORTALS, AluaLio, FibreChannel, Lio, Nvmet, Tgt
+from clusters import CANARY_BYTES, RECOVERY_S, Pool, Trial, Volume, expect_no_disruption
 from lab import PATH1, PATH2, A, B, Host, in_parallel, read_medium, require, wait_until
-from wire import CHANGES, FCP_CDB, FCP_COMMAND, FCP_EXCHANGE, FCP_RESPONSE, FULL_STATUS, WRITES, Wire, drop_frames
+from wire import CHANGES, FCP_CDB, FCP_COMMAND, FCP_EXCHANGE, FCP_RESPONSE, FULL_STATUS, WRITES, drop_frames
 
 IDLE_S = int(os.environ.get("IDLE_SECONDS") or 10)
 IQN = "iqn.2026-01.test.ringfence"
@@ -28,28 +28,6 @@ OVERWRITES = ("dd if=/dev/zero of={device} bs=4k seek={offset}B count=1 oflag=di
               "fallocate --punch-hole -o {offset} -l {size} {device}")
 RESERVATION_COMMAND, PREEMPT_AND_ABORT = f"{FCP_COMMAND} {FCP_CDB} 0x5e00-0x5fff", f"{FCP_COMMAND} {FCP_CDB} 0x5f05"
 READ_RESTRICTIONS = "cd /sys/class/scsi_disk && grep . */provisioning_mode */max_write_same_blocks"
-
-
-class Trial(NamedTuple):
-    cluster: Cluster
-    wire: Wire
-    # This host runs the service when the case begins.
-    active: Host
-
-    @property
-    def other(self) -> Host:
-        return B if self.active is A else A
-
-
-@contextmanager
-def expect_no_disruption(cluster: Cluster) -> Iterator[None]:
-    before = cluster.read_state()
-    yield
-    in_parallel(cluster.array.wait_for_paths, (A, B))
-    cluster.wait_until_protected()
-    changes = [f"{what} changed from {before[what]} to {value}" for what, value in cluster.read_state().items()
-               if value != before[what]]
-    require(not changes, f"The service was disrupted: {'; '.join(changes)}.")
 
 
 def stay_idle(trial: Trial) -> str:
@@ -87,6 +65,14 @@ def stall_array(trial: Trial) -> str:
         trial.cluster.array.pause()
         time.sleep(STALL_S)
         trial.cluster.array.resume()
+    return "no error, same epoch"
+
+
+def reconnect_all_paths(trial: Trial) -> str:
+    """All iSCSI sessions of the service's host lose their connection at once, and reconnect."""
+    with expect_no_disruption(trial.cluster):
+        trial.active.run(f"ss --kill --no-header --tcp dport = {trial.cluster.array.port} | grep .")
+        trial.cluster.client.wait_for_write(timeout=RECOVERY_S)
     return "no error, same epoch"
 
 
@@ -136,8 +122,7 @@ def write_while_fenced(trial: Trial) -> str:
         return attack_canary(trial, trial.active, trial.other)
     pool.array.freeze(B)
     try:
-        # After the stall of an earlier case, rule EVICT_OWN_IO can outlast a request that does not wait.
-        A.run(f"timeout {RECOVERY_S} ringfence lock --wait vms counter -- true")
+        pool.wait_for_failover(A)
         counter = pool.read_counter()
     finally:
         pool.array.thaw(B)
@@ -148,10 +133,7 @@ def write_while_fenced(trial: Trial) -> str:
         remark = attack_canary(trial, A, B)
         require(pool.read_counter() == counter, "A write of the evicted host has landed.")
     finally:
-        B.run("dmsetup remove --retry lv")
-        B.wait_for("ringfence status --check", RECOVERY_S)
-        pool.map_lv(B)
-        pool.start_counter()
+        pool.rejoin(B)
     return remark
 
 
@@ -370,6 +352,7 @@ CASES = {
     "idle": Case(stay_idle),
     "path": Case(repair_paths),
     "stall": Case(stall_array),
+    "reconnect": Case(reconnect_all_paths, exceptions=(FibreChannel, Nvmet)),
     "alua": Case(fail_controller_over, array=AluaLio),
     "fenced": Case(write_while_fenced),
     "udev": Case(restrict_at_boot, array=Tgt),
@@ -378,6 +361,10 @@ CASES = {
     "twin": Case(share_identity, array=Lio, cluster=Volume, exceptions=(FibreChannel,)),
     "cleared": Case(clear_reservation, array=Lio, cluster=Volume, exceptions=(AluaLio, FibreChannel)),
     "move": Case(move_service, cluster=Volume),
+    "late-path": Case(add_late_path, array=Lio, exceptions=(FibreChannel,)),
+    # Within one portal group, LIO accepts the writes of a second path without a REGISTER.
+    "late-register": Case(pause_before_register, array=AluaLio),
+    "killed-hold": Case(kill_holding_fencer, array=AluaLio),
     "fabric-kept": Case(return_kept_devices, array=FibreChannel),
     "fabric-gone": Case(return_removed_devices, array=FibreChannel),
     "lost-frame": Case(lose_abort, array=FibreChannel, cluster=Volume),

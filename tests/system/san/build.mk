@@ -4,6 +4,7 @@
 $(eval $(call rf_program,rf-demo-service,tests/system/san/service.c,,))
 $(eval $(call rf_program,rf-demo-probe,tests/system/san/probe.c,libringfence,))
 $(eval $(call rf_program,rf-demo-pool,tests/system/san/pool_load.c,,))
+$(eval $(call rf_plugin,rf-breakpoints,tests/system/san/breakpoints.c,,))
 
 .PHONY: demo-san demo-pool check-pool-packages check-incus check-arrays bench-outage check-ansible-san check-selinux
 .PHONY: check-san-lab

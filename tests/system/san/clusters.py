@@ -3,10 +3,14 @@
 import json
 import re
 import shlex
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import NamedTuple
 
 from arrays import Array
 from client import ADDRESS, Client
 from lab import LUNS, WORK, A, B, Host, in_parallel, read_medium, read_setup_commands, require, wait_until
+from wire import Wire
 
 # `ringfence init` exits with this status if it refuses the storage.
 REFUSED = 107
@@ -91,6 +95,14 @@ class Cluster:
     def wait_for_write_of(self, host: Host) -> None:
         self.client.wait_for_write(host, RECOVERY_S)
 
+    def wait_for_failover(self, survivor: Host) -> None:
+        """Wait until `survivor` has fenced the other host, which has stopped after give_new_key()."""
+        self.client.wait_for_write(survivor, RECOVERY_S)
+
+    def rejoin(self, host: Host) -> None:
+        """Return a fenced host to the cluster."""
+        host.wait_for("ringfence status --check", RECOVERY_S)
+
 
 class Volume(Cluster):
     example = ("README.md", "san")
@@ -154,6 +166,17 @@ class Pool(Cluster):
     def wait_for_write_of(self, host: Host) -> None:
         self.wait_for_counter()
 
+    def wait_for_failover(self, survivor: Host) -> None:
+        # After the stall of an earlier case, rule EVICT_OWN_IO can outlast a request that does not wait.
+        survivor.run(f"timeout {RECOVERY_S} ringfence lock --wait vms counter -- true")
+
+    def rejoin(self, host: Host) -> None:
+        host.wait_for("! systemctl is-active counter", RECOVERY_S)
+        host.run("dmsetup remove --retry lv")
+        super().rejoin(host)
+        self.map_lv(host)
+        self.start_counter()
+
     def wait_until_protected(self) -> Host:
         host = super().wait_until_protected()
         self.wait_for_counter()
@@ -174,3 +197,25 @@ class Pool(Cluster):
         host.write_file("/etc/systemd/system/my.service",
                         f"[Service]\nExecStart=ringfence lock --wait vms data -- sh -ec {shlex.quote(serve)}\n")
         host.run("systemctl daemon-reload && systemctl start my")
+
+
+class Trial(NamedTuple):
+    cluster: Cluster
+    wire: Wire
+    # This host runs the service when the case begins.
+    active: Host
+
+    @property
+    def other(self) -> Host:
+        return B if self.active is A else A
+
+
+@contextmanager
+def expect_no_disruption(cluster: Cluster) -> Iterator[None]:
+    before = cluster.read_state()
+    yield
+    in_parallel(cluster.array.wait_for_paths, (A, B))
+    cluster.wait_until_protected()
+    changes = [f"{what} changed from {before[what]} to {value}" for what, value in cluster.read_state().items()
+               if value != before[what]]
+    require(not changes, f"The service was disrupted: {'; '.join(changes)}.")

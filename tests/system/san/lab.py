@@ -216,7 +216,7 @@ class Guest:
         return 0 if match[1] == "NO" else int(match[1])
 
     def wait_for(self, command: str, timeout: float = 300) -> None:
-        wait_until(f"`{command}` succeeds on {self.name}", lambda: self.succeeds(command), timeout, interval=2)
+        wait_until(f"`{command}` succeeds on {self.name}", lambda: self.succeeds(command), timeout)
 
     def query(self, command: str) -> Any:
         """Return the JSON output of a ringfence command, whatever its exit status is."""
