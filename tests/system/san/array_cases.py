@@ -324,9 +324,9 @@ def cut_host_power(trial: Trial) -> str:
     """The leader, or the host that created the reservation of the pool, loses power. This case is the last."""
     if isinstance(trial.cluster, Pool):
         # Rule EVICT_OWN_IO delays an eviction for up to this long after the storage outage of an earlier case.
-        # That time does not pass on a host while a case freezes it.
         timing = A.query("timing")
-        time.sleep((max(timing["lease_ms"], RECOVERY_MIN_MS) + timing["suspect_ms"]) / 1000)
+        delay = (max(timing["lease_ms"], RECOVERY_MIN_MS) + timing["suspect_ms"]) / 1000
+        time.sleep(max(0, trial.calm_since + delay - time.monotonic()))
     promise = trial.cluster.read_promise()
     trial.cluster.await_takeover(trial.other)
     before, start = read_medium(-512, 512), time.monotonic()
@@ -346,29 +346,33 @@ class Case(NamedTuple):
     cluster: type = object
     # The case omits the arrays of these classes.
     exceptions: tuple[type, ...] = ()
+    # The case does not delay the I/O of a host, and does not freeze one.
+    is_calm: bool = False
 
 
+# Rule EVICT_OWN_IO delays an eviction after a storage outage. The evictions therefore precede the outages, and
+# calm cases fill the time before the last one.
 CASES = {
-    "idle": Case(stay_idle),
-    "path": Case(repair_paths),
-    "stall": Case(stall_array),
-    "reconnect": Case(reconnect_all_paths, exceptions=(FibreChannel, Nvmet)),
-    "alua": Case(fail_controller_over, array=AluaLio),
     "fenced": Case(write_while_fenced),
-    "udev": Case(restrict_at_boot, array=Tgt),
-    "retest": Case(repeat_array_test),
-    "foreign-key": Case(register_foreign_key, array=Lio, cluster=Volume),
+    "foreign-key": Case(register_foreign_key, array=Lio, cluster=Volume, is_calm=True),
     "twin": Case(share_identity, array=Lio, cluster=Volume, exceptions=(FibreChannel,)),
     "cleared": Case(clear_reservation, array=Lio, cluster=Volume, exceptions=(AluaLio, FibreChannel)),
     "move": Case(move_service, cluster=Volume),
     "late-path": Case(add_late_path, array=Lio, exceptions=(FibreChannel,)),
     # Within one portal group, LIO accepts the writes of a second path without a REGISTER.
-    "late-register": Case(pause_before_register, array=AluaLio),
     "killed-hold": Case(kill_holding_fencer, array=AluaLio),
+    "late-register": Case(pause_before_register, array=AluaLio),
+    "path": Case(repair_paths),
+    "stall": Case(stall_array),
+    "reconnect": Case(reconnect_all_paths, exceptions=(FibreChannel, Nvmet)),
+    "alua": Case(fail_controller_over, array=AluaLio),
     "fabric-kept": Case(return_kept_devices, array=FibreChannel),
     "fabric-gone": Case(return_removed_devices, array=FibreChannel),
     "lost-frame": Case(lose_abort, array=FibreChannel, cluster=Volume),
     "lost-reply": Case(lose_response, array=FibreChannel, cluster=Volume),
     "array-power": Case(cut_array_power, array=Lio),
+    "udev": Case(restrict_at_boot, array=Tgt, is_calm=True),
+    "idle": Case(stay_idle, is_calm=True),
+    "retest": Case(repeat_array_test, is_calm=True),
     "power": Case(cut_host_power),
 }

@@ -204,6 +204,8 @@ class Trial(NamedTuple):
     wire: Wire
     # This host runs the service when the case begins.
     active: Host
+    # No I/O has been delayed since this value of time.monotonic().
+    calm_since: float
 
     @property
     def other(self) -> Host:
