@@ -3,7 +3,7 @@
 # This file defines the scenarios of tests/vm/stale for "fence = reservation". The shared
 # functions are in tests/vm/stale.sh.
 
-SCENARIOS+=" pending_abort changed_key settled_key leads_again leads_again_gate two_gateways"
+SCENARIOS+=" pending_abort changed_key early_write leads_again leads_again_gate two_gateways"
 
 # ---- a write that stalls in the array ----
 
@@ -35,8 +35,8 @@ changed_key() {
 }
 
 # A program on node 1 writes without waiting for the grant, and the first write that the array
-# accepts stalls. Settling the key must not hide that write from the next abort.
-settled_key() {
+# accepts stalls. That write must not escape the next abort.
+early_write() {
 	setup /dev/path-a reservation && hand_over 1 2 && await "node 1 follows" 30 follows 1 || return
 	seen[1]=$(vm_read_output 1 | wc -l)
 	run_or_fail 2 'kill -STOP $(whole)' && store stall_next && run_or_fail 1 "old_write /dev/path-a insist" || return

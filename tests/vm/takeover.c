@@ -76,7 +76,7 @@ static uint64_t get_epoch_key(uint64_t epoch)
 
 static double time_bare_commands(uint64_t epoch)
 {
-	uint64_t key = get_epoch_key(epoch), unsettled = key | RF_PR_UNSETTLED;
+	uint64_t key = get_epoch_key(epoch);
 	double start_ms;
 
 	/* A follower's periodic check also consumes unit attentions before the takeover. */
@@ -86,12 +86,11 @@ static double time_bare_commands(uint64_t epoch)
 	for (unsigned i = 0; i < luns; i++) {
 		if (pread(lun_fd[i], data, 4096, 0) != 4096)
 			err(1, "Failed to read LUN %u", i + 1);
-		send_command(lun_fd[i], PR_OUT, REGISTER, 0, unsettled);
-		send_command(lun_fd[i], PR_OUT, epoch > 1 ? PREEMPT_ABORT : RESERVE, unsettled,
+		send_command(lun_fd[i], PR_OUT, REGISTER, 0, key);
+		send_command(lun_fd[i], PR_OUT, epoch > 1 ? PREEMPT_ABORT : RESERVE, key,
 			     get_epoch_key(epoch - 1));
 		send_command(lun_fd[i], PR_IN, READ_KEYS, 0, 0);
 		send_command(lun_fd[i], PR_IN, READ_RESERVATION, 0, 0);
-		send_command(lun_fd[i], PR_OUT, REGISTER, unsettled, key);
 	}
 	return get_clock_ms() - start_ms;
 }

@@ -25,7 +25,7 @@ SECOND=                # If this is not empty, tgtd serves the additional volume
 MEMORY=rf.memory
 VOLUMES=(--volume vol0 --volume vol2)
 # These options of tests/vm/initramfs describe the image of all three VMs.
-SAN_IMAGE=(--modules "virtio_scsi sd_mod dm-multipath dm-round-robin ext4 target_core_file iscsi_target_mod")
+SAN_IMAGE=(--modules "virtio_scsi sd_mod dm-multipath dm-round-robin loop ext4 target_core_file iscsi_target_mod")
 vm_set_timing "$SLOW"
 
 export RF_VM_NICE=${RF_VM_NICE:-0}

@@ -150,7 +150,7 @@ hold_own_lock() {
 	wait_for /tmp/holding
 }
 
-modprobe -a virtio_pci virtio_net iscsi_tcp dm-multipath dm-round-robin
+modprobe -a virtio_pci virtio_net iscsi_tcp dm-multipath dm-round-robin loop
 mkdir -p /run/lock /var/run /var/lib/ringfence
 echo root:x:0:0::/:/bin/sh >/etc/passwd
 /bin/ip -batch - <<-END

@@ -31,8 +31,7 @@ can_write() { [ "$(try_write $1 $2)" = ok ]; }
 count_writable() { for n in $(seq $last); do try_write $1 $n; done 2>&1 | grep -c '^ok'; }
 # device_step ACTION: run the script of a service's device unit on host 1, without udev.
 device_step() {
-	sh -c 'ringfence() { /bin/ringfence --socket /tmp/1.sock "$@"; }
-		dmsetup() { /bin/dmsetup "$@" && /bin/dmsetup mknodes; }
+	sh -c 'ringfence() { RINGFENCE_SOCKET=/tmp/1.sock /bin/ringfence "$@"; }
 		. "$0"' /test/device $1 pool '' >/tmp/out 2>&1
 }
 write_link() { rfvm io /dev/ringfence/pool/$1 write 0 1; }

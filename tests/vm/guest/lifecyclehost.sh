@@ -4,7 +4,7 @@
 # serial line until the VM is stopped.
 . ./lib.sh
 node=$(sed -n 's/.*rf.node=\([0-9]*\).*/\1/p' /proc/cmdline)
-for m in virtio_pci virtio_scsi sd_mod virtio_net dm-multipath dm-round-robin dm-flakey ext4 xfs; do modprobe $m; done
+for m in virtio_pci virtio_scsi sd_mod virtio_net dm-multipath dm-round-robin loop dm-flakey ext4 xfs; do modprobe $m; done
 load_module
 mkdir -p /run /var/run /var/lib/ringfence
 hostname host$node

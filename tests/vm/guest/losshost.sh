@@ -6,7 +6,7 @@
 . ./fencerlib.sh
 node=$(sed -n 's/.*rf.node=\([0-9]*\).*/\1/p' /proc/cmdline)
 signed_modules_only
-for m in virtio_pci virtio_scsi sd_mod virtio_net dm-multipath dm-round-robin dm-flakey; do modprobe $m; done
+for m in virtio_pci virtio_scsi sd_mod virtio_net dm-multipath dm-round-robin loop dm-flakey; do modprobe $m; done
 mkdir -p /run /var/run /var/lib/ringfence
 /bin/ip link set lo up
 /bin/ip addr add 10.99.0.$node/24 dev eth0

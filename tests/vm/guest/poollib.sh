@@ -4,7 +4,7 @@
 # its fencers. Host H has the paths 0 and 1 to LUN L, and the multipath map /dev/mapper/hH-L.
 # The medium of LUN L is /dev/ramL. LUN 1 has a second route to it, on which a write can stall.
 . ./iscsilib.sh
-for m in dm-switch dm-multipath dm-round-robin; do modprobe $m; done
+for m in dm-switch dm-multipath dm-round-robin loop; do modprobe $m; done
 dmesg -n 3
 AT=$((8 << 20)) # The test block is at this byte offset.
 GRACE_MS=200

@@ -15,7 +15,7 @@ alone() { grep -q rf.alone /proc/cmdline; } # vol0 and no other
 # A line on the serial console for each refused write would saturate the CPU. Warnings are still logged.
 # The benchmark, which sets rf.alone, already boots with a lower level.
 alone || dmesg -n 5
-for m in virtio_pci virtio_scsi sd_mod virtio_net dm-multipath dm-round-robin; do modprobe $m; done
+for m in virtio_pci virtio_scsi sd_mod virtio_net dm-multipath dm-round-robin loop; do modprobe $m; done
 insmod /dm-ringfence.ko || not_ok "the module does not load"
 mkdir -p /run /var/run /var/lib/ringfence
 /bin/ip link set lo up

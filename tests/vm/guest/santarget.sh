@@ -24,13 +24,13 @@ done
 add_data() { lio add 0 /dev/vda store=file; }
 # Drop the reservations of the data LUN, as a restart without persistence would.
 forget_data() { lio remove 0 && add_data; }
-# Set the unsettled flag (bit 39) in the saved keys of all paths except the holder. The target can save
-# this state when two paths change their keys at once.
-unsettle_saved_keys() {
+# Give all paths except the holder the saved key of the previous epoch. The target can save this state
+# when two paths replace their keys at once.
+age_saved_keys() {
 	local file key
 	for file in /var/target/pr/aptpl_*; do
 		key=$(sed -n 's/^sa_res_key=//p' "$file" | head -n 1)
-		sed -i "/^sa_res_key=/{N;/res_holder=0/s/=[0-9]*/=$((${key:-0} | 1 << 39))/}" "$file" || return
+		sed -i "/^sa_res_key=/{N;/res_holder=0/s/=[0-9]*/=$((${key:-1} - 1))/}" "$file" || return
 	done
 }
 
