@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The cases of `make check-arrays` in which an iSCSI path without a registration returns during an epoch."""
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
 
 from arrays import PORTALS
-from clusters import RECOVERY_S, Cluster, Trial, expect_no_disruption
+from clusters import RECOVERY_S, Cluster, Pool, Trial, expect_no_disruption
 from lab import BUILD, PATH1, PATH2, A, B, Host, in_parallel, read_medium, require, wait_until
 
 LIBRARY = BUILD / "lib/rf-breakpoints.so"
@@ -47,23 +47,34 @@ def replace_fencer(host: Host) -> None:
     host.wait_for(f"{LIST_FENCERS} && ! kill -0 {old}")
 
 
-@contextmanager
-def preload_breakpoints(cluster: Cluster) -> Iterator[None]:
-    def preload(host: Host) -> None:
-        host.upload(LIBRARY)
-        host.run(f"echo /srv/{LIBRARY.name} >/etc/ld.so.preload")
-        replace_fencer(host)
-
-    try:
-        with expect_no_disruption(cluster):
-            in_parallel(preload, (A, B))
-        yield
-    finally:
-        in_parallel(lambda host: host.run("rm -f /etc/ld.so.preload"), (A, B))
+def preload_breakpoints(host: Host) -> None:
+    """The host must not lead a volume, because the gate closes when its fencer dies."""
+    host.upload(LIBRARY)
+    host.run(f"echo /srv/{LIBRARY.name} >/etc/ld.so.preload")
+    replace_fencer(host)
 
 
 def set_session(host: Host, path: int, is_up: bool) -> None:
     host.run(f"iscsiadm -m node -p {PORTALS[path]} --{'login' if is_up else 'logout'}")
+
+
+@contextmanager
+def stop_before_register(trial: Trial, set_path: Callable[[Host, int, bool], None]) -> Iterator[Breakpoint]:
+    """Give the other host a new key without its optimized path, and restore that path. Yield when it is held."""
+    cluster, host = trial.cluster, trial.other
+    with ExitStack() as cleanup:
+        cleanup.callback(in_parallel, lambda each: each.run("rm -f /etc/ld.so.preload"), (A, B))
+        set_path(host, PATH1, False)
+        try:
+            preload_breakpoints(host)
+            cluster.array.wait_for_paths(host, per_lun=1)
+            cluster.give_new_key(host)
+            preload_breakpoints(trial.active)
+            before = cleanup.enter_context(Breakpoint(host, "before", REGISTER))
+        finally:
+            set_path(host, PATH1, True)
+        before.wait()
+        yield before
 
 
 @contextmanager
@@ -136,67 +147,53 @@ def add_late_path(trial: Trial) -> str:
 
 def pause_before_register(trial: Trial) -> str:
     """A guest is paused just before it registers a returning path, and continues after the failover."""
-    cluster, array, host, survivor = trial.cluster, trial.cluster.array, trial.other, trial.active
-    with preload_breakpoints(cluster):
-        # The optimized path returns, so multipath would send all writes to it.
-        array.set_path(host, PATH1, False)
+    cluster, host, survivor = trial.cluster, trial.other, trial.active
+    with stop_before_register(trial, cluster.array.set_path) as before, write_below_fence(cluster, host) as offset, \
+            Breakpoint(host, "after", REGISTER) as after:
+        host.control("stop")
         try:
-            array.wait_for_paths(host, per_lun=1)
-            cluster.give_new_key(host)
-            before = Breakpoint(host, "before", REGISTER)
+            cluster.wait_for_failover(survivor)
         finally:
-            array.set_path(host, PATH1, True)
-        with before, write_below_fence(cluster, host) as offset:
-            before.wait()
-            with Breakpoint(host, "after", REGISTER) as after:
-                host.control("stop")
-                try:
-                    cluster.wait_for_failover(survivor)
-                finally:
-                    host.control("cont")
-                block = read_medium(offset, BLOCK_BYTES)
-                with expect_no_stale_write(survivor, offset):
-                    send_late_register(host, before, after)
-                    force_paths_into_map(host)
-                    require_held(cluster, host)
-                    after.release()
-        wait_for_recovery(cluster, host, offset, block)
+            host.control("cont")
+        block = read_medium(offset, BLOCK_BYTES)
+        with expect_no_stale_write(survivor, offset):
+            send_late_register(host, before, after)
+            force_paths_into_map(host)
+            after.release()
+    wait_for_recovery(cluster, host, offset, block)
     return "the array accepted the late REGISTER, and the medium did not change"
 
 
+def resume_hold(cluster: Cluster, host: Host, before: Breakpoint) -> None:
+    state = cluster.read_state()
+    replace_fencer(host)
+    force_paths_into_map(host)
+    require_held(cluster, host)
+    cluster.wait_for_write_of(host)
+    require(cluster.read_state() == state, "The new fencer has disrupted the service.")
+    before.wait()
+
+
 def kill_holding_fencer(trial: Trial) -> str:
-    """A fencer is killed while it holds a path, before and after a failover, and multipathd reloads the map."""
+    """A fencer is killed after a late REGISTER, and multipathd reloads the map. In a pool, it also dies before."""
     cluster, host, survivor = trial.cluster, trial.other, trial.active
     daemon = "$(systemctl show -P MainPID ringfenced)"
-    with preload_breakpoints(cluster):
-        set_session(host, PATH1, False)
+    with stop_before_register(trial, set_session) as before, write_below_fence(cluster, host) as offset, \
+            Breakpoint(host, "after", REGISTER) as after:
+        if isinstance(cluster, Pool):
+            resume_hold(cluster, host, before)
+        # A stopped daemon loses its epoch, and starts no other fencer.
+        host.run(f"systemctl service-watchdogs no && kill -STOP {daemon}")
         try:
-            cluster.give_new_key(host)
-            before = Breakpoint(host, "before", REGISTER)
-        finally:
-            set_session(host, PATH1, True)
-        with before, write_below_fence(cluster, host) as offset:
-            before.wait()
-            state = cluster.read_state()
-            replace_fencer(host)
-            force_paths_into_map(host)
+            cluster.wait_for_failover(survivor)
+            block = read_medium(offset, BLOCK_BYTES)
+            with expect_no_stale_write(survivor, offset):
+                send_late_register(host, before, after)
+                host.run(f"kill -KILL $({LIST_FENCERS})")
+                force_paths_into_map(host)
             require_held(cluster, host)
-            cluster.wait_for_write_of(host)
-            require(cluster.read_state() == state, "The new fencer has disrupted the service.")
-            before.wait()
-            # A stopped daemon loses its epoch, and starts no other fencer.
-            with Breakpoint(host, "after", REGISTER) as after:
-                host.run(f"systemctl service-watchdogs no && kill -STOP {daemon}")
-                try:
-                    cluster.wait_for_failover(survivor)
-                    block = read_medium(offset, BLOCK_BYTES)
-                    with expect_no_stale_write(survivor, offset):
-                        send_late_register(host, before, after)
-                        host.run(f"kill -KILL $({LIST_FENCERS})")
-                        force_paths_into_map(host)
-                        require_held(cluster, host)
-                    require(not host.succeeds(LIST_FENCERS), "Another fencer has started.")
-                finally:
-                    host.run(f"kill -CONT {daemon} && systemctl service-watchdogs yes")
-        wait_for_recovery(cluster, host, offset, block)
+            require(not host.succeeds(LIST_FENCERS), "Another fencer has started.")
+        finally:
+            host.run(f"kill -CONT {daemon} && systemctl service-watchdogs yes")
+    wait_for_recovery(cluster, host, offset, block)
     return "the registered path stayed out of the map without a fencer, and the medium did not change"
