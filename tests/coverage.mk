@@ -24,7 +24,7 @@ coverage-run: all $(UNIT_TESTS:%=$(B)/tests/%) $(addprefix $(B)/bin/,rf-sim rf-s
 	@RF_SIDE_BY_SIDE=2 RF_LIMIT_FACTOR=4 tests/lib/run coverage $(filter $(B)/tests/%,$^) tests/sim/scenario/scripts.sh
 	@$(B)/bin/rf-sim --jobs 1 --seeds $(COVERAGE_SEEDS)
 	@$(B)/bin/rf-sim --jobs 1 --seeds 1..2 --volumes 70
-	@for kind in '' --luns --queues --pool; do $(B)/bin/rf-sim-reservation --jobs 1 --seeds $(COVERAGE_SEEDS) $$kind || exit; done
+	@for kind in '' --pool; do $(B)/bin/rf-sim-reservation --jobs 1 --seeds $(COVERAGE_SEEDS) $$kind || exit; done
 	@$(call rf_record,thresholds,^total ) tests/lib/coverage $(B)
 endif
 

@@ -2,87 +2,73 @@
 /* Implements virtual time, and the fibers that let simulated programs block in virtual time. */
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
+#include <ucontext.h>
 
 #include "world.h"
 
 #define STACK_BYTES (256u << 10)
-#define EVENTS_MAX 4096u
+#define EVENTS_MAX 8192u
 
 struct rng sim_rng;
 uint64_t now;
 struct fiber *running;
 
-static struct {
+static struct event {
 	uint64_t at, order;
 	event_fn *what;
 	void *who;
 	uint64_t arg;
-} heap[EVENTS_MAX], first;
+} heap[EVENTS_MAX];
 static unsigned count;
 static uint64_t order;
-static ucontext_t start; /* Fibers are first entered from this context. */
 static void *outside[5];
 
-static bool is_earlier(unsigned a, unsigned b)
+static bool is_earlier(const struct event *a, const struct event *b)
 {
-	return heap[a].at < heap[b].at ||
-	       (heap[a].at == heap[b].at && heap[a].order < heap[b].order);
-}
-
-static void swap_events(unsigned a, unsigned b)
-{
-	first = heap[a];
-	heap[a] = heap[b];
-	heap[b] = first;
+	return a->at < b->at || (a->at == b->at && a->order < b->order);
 }
 
 void schedule_event(uint64_t us, event_fn *what, void *who, uint64_t arg)
 {
-	unsigned i = count++;
+	const struct event e = {now + us, ++order, what, who, arg};
+	unsigned i = count;
 
-	if (count > EVENTS_MAX) {
-		fprintf(stderr, "rf-sim-reservation: too much happens at once\n");
-		abort();
+	if (count == EVENTS_MAX) {
+		report_violation("more than %u events are pending", EVENTS_MAX);
+		return;
 	}
-	heap[i].at = now + us;
-	heap[i].order = ++order;
-	heap[i].what = what;
-	heap[i].who = who;
-	heap[i].arg = arg;
-	for (; i && is_earlier(i, (i - 1) / 2); i = (i - 1) / 2)
-		swap_events(i, (i - 1) / 2);
+	for (count++; i && e.at < heap[(i - 1) / 2].at; i = (i - 1) / 2)
+		heap[i] = heap[(i - 1) / 2];
+	heap[i] = e;
 }
 
 static void drop_first(void)
 {
+	const struct event *last = &heap[--count];
 	unsigned i = 0, child;
 
-	heap[0] = heap[--count];
 	while ((child = 2 * i + 1) < count) {
-		child += child + 1 < count && is_earlier(child + 1, child);
-		if (!is_earlier(child, i))
+		child += child + 1 < count && is_earlier(&heap[child + 1], &heap[child]);
+		if (!is_earlier(&heap[child], last))
 			break;
-		swap_events(i, child);
+		heap[i] = heap[child];
 		i = child;
 	}
+	heap[i] = *last;
 }
 
-bool run_next_event(uint64_t end)
+void run_for(uint64_t us)
 {
-	event_fn *what;
-	uint64_t arg;
-	void *who;
+	const uint64_t end = now + us;
 
-	if (!count || heap[0].at > end)
-		return false;
-	now = heap[0].at;
-	what = heap[0].what;
-	who = heap[0].who;
-	arg = heap[0].arg;
-	drop_first();
-	what(who, arg);
-	return true;
+	while (!violated && count && heap[0].at <= end) {
+		const struct event e = heap[0];
+
+		now = e.at;
+		drop_first();
+		e.what(e.who, e.arg);
+	}
+	now = end;
 }
 
 void time_begin(uint64_t seed)
@@ -106,57 +92,59 @@ __attribute__((noinline)) static void switch_context(void **from, void **to)
 		jump_to_context(to);
 }
 
-__attribute__((noinline)) static void enter_first(struct fiber *f)
-{
-	if (!__builtin_setjmp(outside))
-		swapcontext(&start, &f->context);
-}
-
+/* This frame stays at the bottom of a stack, so that a restart needs no new context. */
 static void run_fiber(void)
 {
+	(void)__builtin_setjmp(running->start_point);
 	running->run(running->arg);
 	running->alive = false;
 	running = NULL;
 	jump_to_context(outside);
 }
 
+__attribute__((noinline)) static void enter_new_stack(struct fiber *f)
+{
+	static ucontext_t context;
+
+	f->stack = aligned_alloc(16, STACK_BYTES);
+	if (!f->stack || getcontext(&context))
+		abort();
+	context.uc_stack = (stack_t){.ss_sp = f->stack, .ss_size = STACK_BYTES};
+	makecontext(&context, run_fiber, 0);
+	if (!__builtin_setjmp(outside))
+		setcontext(&context);
+}
+
 static void resume_fiber(void *who, uint64_t run_id)
 {
 	struct fiber *f = who;
+	const struct host *h = f->host;
+	const uint64_t until =
+		h->frozen_until > h->paused_until ? h->frozen_until : h->paused_until;
+	const bool has_entered = f->entered;
 
 	if (!f->alive || f->run_id != run_id)
 		return;
-	if (f->host->frozen_until > now) {
-		schedule_event(f->host->frozen_until - now, resume_fiber, f, run_id);
+	if (until > now) {
+		schedule_event(until - now, resume_fiber, f, run_id);
 		return;
 	}
 	running = f;
-	if (f->entered) {
-		switch_context(outside, f->resume_point);
-	} else {
-		f->entered = true;
-		enter_first(f);
-	}
+	f->entered = true;
+	if (f->stack)
+		switch_context(outside, has_entered ? f->resume_point : f->start_point);
+	else
+		enter_new_stack(f);
 }
 
 void fiber_start(struct fiber *f, struct host *host, void (*run)(void *), void *arg)
 {
-	if (!f->stack)
-		f->stack = malloc(STACK_BYTES);
-	if (!f->stack || getcontext(&f->context))
-		abort();
-	f->context.uc_stack.ss_sp = f->stack;
-	f->context.uc_stack.ss_size = STACK_BYTES;
-	f->context.uc_link = NULL;
 	f->host = host;
 	f->run = run;
 	f->arg = arg;
 	f->alive = true;
-	f->entered = false;
-	f->waits_for_workers = f->has_idle_worker = false;
-	f->run_id++;
-	makecontext(&f->context, run_fiber, 0);
-	schedule_event(0, resume_fiber, f, f->run_id);
+	f->entered = f->waits_for_workers = f->has_idle_worker = false;
+	fiber_wake(f, ++f->run_id, 0);
 }
 
 void fiber_end(struct fiber *f)

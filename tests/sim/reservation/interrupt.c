@@ -1,61 +1,118 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Interrupts a host before or after a command, while other hosts take over. The interruption
- * occurs at random, or at the one point of a run that a sweep has selected.
+ * Pauses or kills a host or its fencer before or after a command, while other hosts take over.
+ * That happens at random, or at the one boundary of a run that a sweep has selected.
  */
 #include "world.h"
 
+/* Commands that change nothing are interrupted this many times less often. */
+#define READ_DIVISOR 16u
+
 struct sweep sweep;
 
-static void kill_fencer(void *host, uint64_t arg)
+void pause_host(struct host *h, uint64_t us)
 {
-	(void)arg;
-	fencer_restarts(host);
+	trace("host %u: is paused for %lu ms", h->number + 1, (unsigned long)(us / MS));
+	if (h->frozen_until < now + us)
+		h->frozen_until = now + us;
 }
 
-static void supersede(void *host, uint64_t distance)
+void pause_fencer(struct host *h, uint64_t us)
 {
-	const struct host *h = host;
-	struct host *other = &hosts[(h->number + distance) % mix.hosts];
+	trace("host %u: its fencer is paused for %lu ms", h->number + 1,
+	      (unsigned long)(us / MS));
+	if (h->paused_until < now + us)
+		h->paused_until = now + us;
+}
 
-	if (other == h)
+/* A reboot outlasts the commands and the writes of the host (assumption A8). */
+void power_on(void *host, uint64_t arg)
+{
+	struct host *h = host;
+
+	if (!h->is_off || h->is_unplugged)
 		return;
-	if (is_pool)
-		pool_evict(other, h);
-	else
-		host_claims(other);
+	for (unsigned i = 0; i < WRITES_MAX; i++)
+		if (lun.write[i].used && lun.nexus[lun.write[i].nexus].host == h->number) {
+			schedule_event(lun.write[i].lands_at - now + 1, power_on, h, arg);
+			return;
+		}
+	trace("host %u: boots", h->number + 1);
+	h->is_off = false;
+	paths_boot(h);
+	fencer_start(h);
+	daemon_start(h);
 }
 
-static void on_reload(void *host, uint64_t arg)
+void power_off(void *host, uint64_t us)
 {
-	(void)arg;
-	reload_map(host);
+	struct host *h = host;
+
+	if (h->is_off)
+		return;
+	trace("host %u: loses power", h->number + 1);
+	fencer_kill(h);
+	daemon_kill(h);
+	scsi_drop_orphans(h);
+	h->is_off = true;
+	h->boots++;
+	h->user_epoch = h->gate_epoch = h->stalled_until = 0;
+	h->frozen_until = h->paused_until = 0;
+	h->queued = h->in_flight = 0;
+	h->is_read_only = h->fails_without_path = h->has_orphaned_mark = false;
+	if (us != NEVER)
+		schedule_event(us + (mix.command_fault_ppm ? 7 * SECOND : 0) +
+				       mix.grace_ms * MS,
+			       power_on, h, 0);
+}
+
+static void on_rival_claim(void *victim, uint64_t distance)
+{
+	const struct host *h = victim;
+
+	if (distance < mix.hosts)
+		supersede(&hosts[(h->number + distance) % mix.hosts], h);
 }
 
 static void interrupt(struct host *h, enum interruption kind)
 {
-	const uint64_t pause =
-		rng_scale(&sim_rng, 100 * MS, 2 * mix.abort_ms * MS + 4 * SECOND);
+	const uint64_t pause = draw_time(200 * MS, 2 * mix.abort_ms * MS + 4 * SECOND);
 
-	trace("host %u: interruption %u", h->number + 1, kind);
-	schedule_event(0, supersede, h, 1);
-	if (rng_below(&sim_rng, 2))
-		schedule_event(rng_below(&sim_rng, pause), supersede, h, 2);
-	if (kind == KILL_FENCER || kind == KILL_HOST)
-		schedule_event(0, kind == KILL_HOST ? host_loses_power : kill_fencer, h, 0);
+	counters.interruptions++;
+	if (!one_in(8))
+		schedule_event(0, on_rival_claim, h, 1);
+	if (one_in(2))
+		schedule_event(draw_time(MS, pause), on_rival_claim, h, 2);
+	if (one_in(2))
+		schedule_event(pause + draw_time(10, 20 * MS), reload_map, h, 0);
+	/* The daemon does not notice the new epoch as soon as the host resumes. */
+	if (one_in(2))
+		h->unreadable_until = now + pause + draw_time(10 * MS, 2 * SECOND);
+	if (kind == KILL_HOST)
+		schedule_event(0, power_off, h, pause);
+	else if (kind == KILL_FENCER)
+		schedule_event(0, fencer_restart, h, 0);
+	else if (kind == PAUSE_HOST)
+		pause_host(h, pause);
 	else
-		h->frozen_until = now + pause;
-	if (kind == PAUSE_AND_RELOAD)
-		schedule_event(pause, on_reload, h, 0);
-	fiber_sleep(1);
+		pause_fencer(h, pause);
+	if (kind == PAUSE_THEN_KILL_FENCER)
+		h->dies_in = 1 + (unsigned)rng_below(&sim_rng, 3);
 }
 
-void pass_command_boundary(struct host *h)
+void pass_boundary(bool changes_state)
 {
-	if (faults_have_ended())
+	struct host *h = running->host;
+
+	if (h->dies_in && !--h->dies_in)
+		schedule_event(one_in(2) ? 0 : draw_time(10, 5 * MS), fencer_restart, h, 0);
+	else if (faults_have_ended)
 		return;
-	if (++sweep.points == sweep.point)
+	else if (++sweep.points == sweep.point)
 		interrupt(h, sweep.kind);
-	else if (rng_ppm(&sim_rng, mix.interruption_ppm))
+	else if (rng_ppm(&sim_rng, mix.interruption_ppm / (changes_state ? 1 : READ_DIVISOR)))
 		interrupt(h, (enum interruption)rng_below(&sim_rng, INTERRUPTIONS));
+	else
+		return;
+	fiber_sleep(1);
 }

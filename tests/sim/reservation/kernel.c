@@ -5,12 +5,12 @@
  * fence/fencer/reservation/scsi.c and fence/fencer/reservation/nvme.c).
  */
 #include <errno.h>
-#include <linux/nvme_ioctl.h>
-#include <linux/pr.h>
-#include <scsi/sg.h>
+#include <linux/fs.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -19,33 +19,80 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/uevents.h"
-#include "fence/fencer/reservation/commands.h"
+#include "fence/fencer/reservation/host_activity.h"
+#include "fence/fencer/reservation/reservation.h"
 #include "world.h"
 
-#define FILES_MAX 256u
+#define FILES_MAX 128u
 #define FIRST_FILE 1000
-#define DISK_MAJOR 8u
+#define BLOCKS_MAX 64u
 #define QEMU_BYTES_MAX 8192u
 
-/* An open descriptor refers either to a path, as it was when opened, or to a host's timer. */
 static struct file {
-	struct path *path;
+	struct host *host; /* This pointer is NULL in an unused entry. */
+	struct path *path; /* This pointer is NULL unless the file is a disk. */
 	uint64_t diskseq;
-	struct host *timer;
+	bool is_marked; /* See rf_pr_mark_abort(). */
 } files[FILES_MAX];
 
-void kernel_begin(void)
+/* These are the heap blocks of each fencer process. */
+static void *blocks[HOSTS_MAX][BLOCKS_MAX];
+
+__typeof__(calloc) __real_calloc, __wrap_calloc;
+__typeof__(free) __real_free, __wrap_free;
+
+static void replace_block(const void *old, void *new)
 {
-	memset(files, 0, sizeof(files));
+	void **list = blocks[running->host->number];
+
+	for (unsigned i = 0; i < BLOCKS_MAX; i++)
+		if (list[i] == old) {
+			list[i] = new;
+			return;
+		}
+	if (new)
+		report_violation("the fencer of host %u leaks memory",
+				 running->host->number + 1);
 }
 
-static int new_file(struct file f)
+void *__wrap_calloc(size_t count, size_t bytes)
+{
+	void *block = __real_calloc(count, bytes);
+
+	if (running)
+		replace_block(NULL, block);
+	return block;
+}
+
+void __wrap_free(void *block)
+{
+	if (running)
+		replace_block(block, NULL);
+	__real_free(block);
+}
+
+void kernel_reap(struct host *h)
+{
+	h->has_orphaned_mark &= scsi_has_orphan(h);
+	for (struct file *f = files; f < files + FILES_MAX; f++)
+		if (f->host == h) {
+			h->has_orphaned_mark |= f->is_marked;
+			*f = (struct file){0};
+		}
+	for (unsigned i = 0; i < BLOCKS_MAX; i++) {
+		__real_free(blocks[h->number][i]);
+		blocks[h->number][i] = NULL;
+	}
+}
+
+static int new_file(struct path *p)
 {
 	for (unsigned i = 0; i < FILES_MAX; i++)
-		if (!files[i].path && !files[i].timer) {
-			files[i] = f;
+		if (!files[i].host) {
+			files[i] = (struct file){running->host, p, p ? p->diskseq : 0, false};
 			return FIRST_FILE + (int)i;
 		}
+	report_violation("the fencer of host %u leaks descriptors", running->host->number + 1);
 	errno = EMFILE;
 	return -1;
 }
@@ -56,45 +103,45 @@ static struct file *file_of(int fd)
 								    : NULL;
 }
 
-/* The simulator sends no uevents, so the driver finds new disks only by its periodic scan. */
+void rf_pr_mark_abort(int fd, bool is_pending)
+{
+	file_of(fd)->is_marked = is_pending;
+}
+
+/* The descriptors of a killed process stay open until its last command has ended. */
+bool rf_pr_is_abort_marked(int fd)
+{
+	const struct host *h = file_of(fd)->host;
+
+	return h->has_orphaned_mark && scsi_has_orphan(h);
+}
+
 int rf_uevents_open(void)
 {
-	return -1;
+	return new_file(NULL);
 }
 
 bool rf_pr_has_new_disk(int fd)
 {
-	(void)fd;
-	return false;
+	struct host *h = file_of(fd)->host;
+	const bool has_event = h->has_new_disk;
+
+	h->has_new_disk = false;
+	return has_event;
 }
 
-int rf_pr_find_same_wwid(const char *sysfs, const char *wwid,
-			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], int count)
+__typeof__(epoll_create1) __wrap_epoll_create1;
+int __wrap_epoll_create1(int flags)
 {
-	(void)sysfs, (void)wwid, (void)node;
-	return count;
+	(void)flags;
+	return new_file(NULL);
 }
 
-int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
-			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], char *err,
-			 size_t err_bytes)
+__typeof__(epoll_ctl) __wrap_epoll_ctl;
+int __wrap_epoll_ctl(int epoll, int operation, int fd, struct epoll_event *event)
 {
-	struct host *h = running->host;
-
-	(void)sysfs, (void)major, (void)minor, (void)err, (void)err_bytes;
-	for (unsigned i = 0; i < mix.paths; i++) {
-		struct path *p = &h->path[i];
-
-		node[i] = (struct rf_pr_blockdev){.major = DISK_MAJOR,
-						  .minor = p->minor,
-						  .diskseq = p->diskseq,
-						  .map = !mix.nvme,
-						  .is_nvme = mix.nvme,
-						  .errors = mix.nvme ? 0 : p->errors,
-						  .is_offline = p->is_offline};
-		snprintf(node[i].name, sizeof(node[i].name), "%u", p->minor);
-	}
-	return (int)mix.paths;
+	(void)epoll, (void)operation, (void)fd, (void)event;
+	return 0;
 }
 
 int __wrap_stat(const char *name, struct stat *st);
@@ -103,7 +150,7 @@ int __wrap_stat(const char *name, struct stat *st)
 	(void)name;
 	memset(st, 0, sizeof(*st));
 	st->st_mode = S_IFBLK;
-	st->st_rdev = makedev(253, 0);
+	st->st_rdev = MAP_NUMBER;
 	return 0;
 }
 
@@ -111,15 +158,11 @@ int __real_open(const char *name, int flags, ...);
 int __wrap_open(const char *name, int flags, ...);
 int __wrap_open(const char *name, int flags, ...)
 {
-	struct host *h;
-	unsigned minor;
-
 	if (!running) /* libgcov writes its counters at exit. */
 		return __real_open(name, flags, 0666);
-	h = running->host;
-	for (unsigned i = 0; i < mix.paths; i++)
-		if (sscanf(name, "/dev/%u", &minor) == 1 && h->path[i].minor == minor)
-			return new_file((struct file){&h->path[i], h->path[i].diskseq, NULL});
+	for_each_path(p,
+		      running->host) if (!strncmp(name, "/dev/sd", 7) &&
+					 name[7] == (char)('a' + p->minor)) return new_file(p);
 	errno = ENOENT;
 	return -1;
 }
@@ -136,18 +179,9 @@ int __wrap_fstat(int fd, struct stat *st)
 int __wrap_close(int fd);
 int __wrap_close(int fd)
 {
-	if (file_of(fd)) /* Any other descriptor is a socket of the chain. */
+	if (file_of(fd))
 		memset(file_of(fd), 0, sizeof(struct file));
 	return 0;
-}
-
-static uint64_t load_be64(const uint8_t *p)
-{
-	uint64_t v = 0;
-
-	for (unsigned i = 0; i < 8; i++)
-		v = v << 8 | p[i];
-	return v;
 }
 
 /*
@@ -163,59 +197,19 @@ static void check_command_timeout(bool is, unsigned ms)
 
 static int sg_io(struct path *p, struct sg_io_hdr *io)
 {
-	const uint8_t *cdb = io->cmdp, *out = io->dxferp;
-	struct pr_command o = {
-		.in = cdb[0] == 0x5e, .action = cdb[1] & 0x1f, .type = cdb[2] & 0xf};
 	const uint64_t sent_at = now;
+	struct pr_command o;
 	struct result r;
-	size_t bytes;
 
-	if (!o.in) {
-		o.key = load_be64(out);
-		o.other = load_be64(out + 8);
-		o.aptpl = out[20] & 1;
-	}
+	if (!decode_sg_io(io, &o))
+		report_violation("the fencer sends the SCSI command 0x%02x", *io->cmdp);
 	if (io->dxfer_len > QEMU_BYTES_MAX)
 		report_violation("QEMU rejects a reservation command of %u bytes",
 				 io->dxfer_len);
 	check_command_timeout(io->timeout < SD_TIMEOUT_MS, io->timeout);
-	o.timeout_us = io->timeout * MS;
 	scsi_attempt(p, &o, &r);
 	io->duration = (unsigned)((now - sent_at) / MS);
-	running->keys_read_at =
-		r.response.keys_read_at ? r.response.keys_read_at : running->keys_read_at;
-	io->host_status = r.host;
-	io->status = io->driver_status = 0;
-	io->resid = (int)io->dxfer_len;
-	if (r.host)
-		return 0;
-	io->status = r.response.status;
-	if (io->status == SAM_CHECK) {
-		const uint8_t sense[18] = {0x70,
-					   0,
-					   r.response.sense,
-					   0,
-					   0,
-					   0,
-					   0,
-					   10,
-					   0,
-					   0,
-					   0,
-					   0,
-					   r.response.asc,
-					   r.response.ascq};
-
-		io->driver_status = 8; /* DRIVER_SENSE */
-		io->sb_len_wr = sizeof(sense);
-		memcpy(io->sbp, sense, sizeof(sense));
-	} else if (o.in) {
-		bytes = r.response.bytes < io->dxfer_len ? r.response.bytes : io->dxfer_len;
-		memcpy(io->dxferp, r.response.data, bytes);
-		io->resid = (int)(io->dxfer_len - bytes);
-	} else {
-		io->resid = 0;
-	}
+	complete_sg_io(io, &r);
 	return 0;
 }
 
@@ -230,159 +224,29 @@ static int reset_lun(struct path *p)
 	return r.host ? -1 : 0;
 }
 
-/* These values are from enum pr_status in Linux 6.4, which older headers lack. */
-enum {
-	STS_IOERR = 0x2,
-	STS_CONFLICT = 0x18,
-	STS_PATH_FAILED = 0x10000,
-};
-
-static int nvme_code(const struct result *r)
-{
-	if (r->host)
-		return 0x371; /* The command was aborted because the path is gone. */
-	if (r->response.status == SAM_CONFLICT)
-		return 0x4083;
-	return r->response.status == SAM_GOOD ? 0 : 0x4002;
-}
-
-static int pr_nvme(struct path *p, const struct pr_command *o)
-{
-	struct result r;
-	int code;
-
-	scsi_attempt(p, o, &r);
-	code = nvme_code(&r);
-	if (mix.old_kernel)
-		return code;
-	return code == 0x371    ? STS_PATH_FAILED
-	       : code == 0x4083 ? STS_CONFLICT
-	       : code           ? STS_IOERR
-				: 0;
-}
-
 static int pr_ioctl(struct path *p, unsigned long request, const void *what)
 {
-	const struct pr_preempt *pre = what;
-	const struct pr_reservation *res = what;
-	uint32_t type = request == IOC_PR_RESERVE ? res->type : pre->type;
-	struct pr_command o = {.type = type == PR_WRITE_EXCLUSIVE_ALL_REGS
-					       ? RF_PR_ALL_REGISTRANTS
-					       : RF_PR_REGISTRANTS_ONLY};
+	struct pr_command o;
+	struct result r;
 
-	if (request == IOC_PR_RESERVE) {
-		o.action = OUT_RESERVE;
-		o.key = res->key;
-	} else {
-		o.action = request == IOC_PR_PREEMPT ? OUT_PREEMPT : OUT_PREEMPT_ABORT;
-		o.key = pre->old_key;
-		o.other = pre->new_key;
-	}
-	return pr_nvme(p, &o);
-}
-
-static void store_le(uint8_t *to, uint64_t value, unsigned bytes)
-{
-	for (unsigned i = 0; i < bytes; i++)
-		to[i] = (uint8_t)(value >> (8 * i));
-}
-
-/*
- * Converts a READ FULL STATUS response to an NVMe reservation report with 128-bit host
- * identifiers.
- */
-static void build_nvme_report(const struct pr_response *a, uint8_t *to, size_t bytes)
-{
-	uint64_t n = a->bytes / 24;
-
-	memset(to, 0, bytes);
-	store_le(to, load_be64(a->data) >> 32, 4);
-	store_le(to + 5, n, 2);
-	for (unsigned i = 0; i < n; i++) {
-		const uint8_t *d = a->data + 8 + 24 * i;
-		uint8_t *e = to + 64 * (i + 1);
-
-		e[2] = d[12];
-		to[4] |=
-			d[12] ? d[13] - 2 : 0; /* The SCSI types 5 and 7 are 3 and 5 in NVMe. */
-		store_le(e + 8, load_be64(d), 8);
-	}
+	errno = ENOTTY;
+	if (!mix.array.nvme || !decode_pr_ioctl(request, what, &o))
+		return -1;
+	scsi_attempt(p, &o, &r);
+	return complete_pr_ioctl(&r, mix.old_kernel);
 }
 
 static int nvme_command(struct path *p, struct nvme_passthru_cmd *c)
 {
-	uint8_t *data = (uint8_t *)(uintptr_t)c->addr; // NOLINT
-	struct pr_command o = {.in = true, .action = 3};
+	struct pr_command o;
 	struct result r;
+	const int status = decode_nvme_command(c, &o);
 
-	check_command_timeout(c->timeout_ms != 0, c->timeout_ms);
-	/*
-	 * In Reservation Register, CPTPL 3 enables persistence through power loss, and 0 leaves
-	 * it unchanged.
-	 */
-	if (c->opcode == 0x0d) {
-		uint64_t key[2];
-
-		memcpy(key, data, sizeof(key));
-		o = (struct pr_command){.action = OUT_REGISTER,
-					.key = key[0],
-					.other = (c->cdw10 & 7) == 1 ? 0 : key[1],
-					.aptpl = c->cdw10 >> 30 == 3};
-	} else if (!(c->cdw11 & 1)) {
-		return 0x4018; /* This status is Host Identifier Inconsistent Format. */
-	}
+	check_command_timeout(c->timeout_ms && c->timeout_ms < SD_TIMEOUT_MS, c->timeout_ms);
+	if (status)
+		return status;
 	scsi_attempt(p, &o, &r);
-	running->keys_read_at =
-		r.response.keys_read_at ? r.response.keys_read_at : running->keys_read_at;
-	if (!nvme_code(&r) && o.in)
-		build_nvme_report(&r.response, data, c->data_len);
-	return nvme_code(&r);
-}
-
-/*
- * Several key reads can be in flight, and the driver relies on one of them. These wrappers
- * store the time of each read in an unused key entry, so that the oracle can identify that
- * read.
- */
-#define PARSED(name, args, call)                                       \
-	int __real_##name args;                                        \
-	int __wrap_##name args;                                        \
-	int __wrap_##name args                                         \
-	{                                                              \
-		int r = __real_##name call;                            \
-                                                                       \
-		look->key[RF_PR_KEYS_MAX - 1] = running->keys_read_at; \
-		return r;                                              \
-	}
-PARSED(rf_pr_parse_full_status, (const uint8_t *data, size_t bytes, struct rf_pr_state *look),
-       (data, bytes, look))
-PARSED(rf_pr_parse_keys, (const uint8_t *data, size_t bytes, struct rf_pr_state *look),
-       (data, bytes, look))
-PARSED(rf_pr_parse_nvme,
-       (const uint8_t *data, size_t bytes, bool extended, struct rf_pr_state *look),
-       (data, bytes, extended, look))
-
-__typeof__(rf_pr_acquire) __real_rf_pr_acquire, __wrap_rf_pr_acquire;
-void __wrap_rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
-{
-	struct host *h = running->host;
-
-	__real_rf_pr_acquire(p, epoch, a);
-	/*
-	 * Other hosts regard a settled key as granted. A restarted fencer only adopts that key,
-	 * so its grant still relies on the read of the first takeover.
-	 */
-	if (h->settled_epoch != epoch)
-		h->keys_read_at = p->state.key[RF_PR_KEYS_MAX - 1];
-	if (a->result == RF_FENCE_OK)
-		h->settled_epoch = epoch;
-}
-
-__typeof__(rf_pr_preempt_older) __real_rf_pr_preempt_older, __wrap_rf_pr_preempt_older;
-void __wrap_rf_pr_preempt_older(struct rf_pr *p, uint64_t mine)
-{
-	running->host->preempt_keys_read_at = p->state.key[RF_PR_KEYS_MAX - 1];
-	__real_rf_pr_preempt_older(p, mine);
+	return complete_nvme_command(c, &r);
 }
 
 int __wrap_ioctl(int fd, unsigned long request, ...);
@@ -402,20 +266,22 @@ int __wrap_ioctl(int fd, unsigned long request, ...)
 	switch (request) {
 	case SG_IO:
 		errno = ENOTTY;
-		return mix.nvme ? -1 : sg_io(f->path, what);
+		return mix.array.nvme ? -1 : sg_io(f->path, what);
 	case SG_SCSI_RESET:
 		return reset_lun(f->path);
 	case NVME_IOCTL_ADMIN_CMD: /* Identify Namespace reports all types. Bit 0 is PTPL. */
 		((uint8_t *)(uintptr_t)((struct nvme_passthru_cmd *)what)->addr)[31] = // NOLINT
-			0xfe | mix.aptpl;
+			0xfe | mix.array.aptpl;
+		return 0;
+	case BLKSSZGET:
+		*(int *)what = 512;
 		return 0;
 	case NVME_IOCTL_ID:
 		return 1;
 	case NVME_IOCTL_IO_CMD:
 		return nvme_command(f->path, what);
 	default:
-		errno = ENOTTY;
-		return mix.nvme ? pr_ioctl(f->path, request, what) : -1;
+		return pr_ioctl(f->path, request, what);
 	}
 }
 
@@ -423,7 +289,7 @@ int __wrap_timerfd_create(int clock, int flags);
 int __wrap_timerfd_create(int clock, int flags)
 {
 	(void)clock, (void)flags;
-	return new_file((struct file){NULL, 0, running->host});
+	return new_file(NULL);
 }
 
 int __wrap_timerfd_settime(int fd, int flags, const struct itimerspec *t,
@@ -432,15 +298,20 @@ int __wrap_timerfd_settime(int fd, int flags, const struct itimerspec *t,
 			   struct itimerspec *old)
 {
 	(void)flags, (void)old;
-	host_timer(file_of(fd)->timer, (uint64_t)t->it_value.tv_sec * SECOND +
-					       (uint64_t)t->it_value.tv_nsec / 1000);
+	fencer_set_timer(file_of(fd)->host, (uint64_t)t->it_value.tv_sec * SECOND +
+						    (uint64_t)t->it_value.tv_nsec / 1000);
 	return 0;
 }
 
 ssize_t __wrap_read(int fd, void *to, size_t bytes);
 ssize_t __wrap_read(int fd, void *to, size_t bytes)
 {
-	(void)fd;
+	struct host *h = file_of(fd)->host;
+
+	errno = EAGAIN;
+	if (h->timer_at > now)
+		return -1;
+	h->timer_at = NEVER;
 	memset(to, 1, bytes);
 	return (ssize_t)bytes;
 }

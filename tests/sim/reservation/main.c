@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rf-sim-reservation --seeds A..B [--jobs N] [--trace] [--rough] [--luns] [--queues]
- *                    [--pool] [--mutant NAME | --mutants]
+ * rf-sim-reservation --seeds A..B [--jobs N] [--trace] [--pool] [--sweep | --point N]
+ *                    [--mutant NAME | --mutants]
  *
  * Runs one independent simulation for each seed (see world.h). Prints the first violation of a
  * seed together with the command that reproduces it. Exits with status 1 if any seed had a
  * violation.
+ *
+ * --sweep repeats each seed with every interruption at every boundary of a command, and --point
+ * selects one of these runs.
  *
  * --mutants needs a build with -DRF_MUTANT=rf_mutant and disables each rule of the driver in
  * turn. For each rule, some seed must fail without the rule and pass with it.
@@ -44,8 +47,8 @@ static void add(uint64_t *sum, uint64_t n)
 
 static void usage(void)
 {
-	fprintf(stderr, "usage: rf-sim-reservation --seeds A..B [--jobs N] [--trace] [--rough] "
-			"[--luns] [--queues] [--pool] [--sweep | --point N]\n"
+	fprintf(stderr, "usage: rf-sim-reservation --seeds A..B [--jobs N] [--trace] [--pool] "
+			"[--sweep | --point N]\n"
 #ifdef RF_MUTANT
 			"                  [--mutant NAME | --mutants]\n"
 #endif
@@ -55,31 +58,21 @@ static void usage(void)
 
 static void run_schedule(uint64_t seed)
 {
-	uint64_t end;
-
 	sweep.points = 0;
 	time_begin(seed);
 	fault_mix_draw();
 	if (traced)
 		fault_mix_describe();
 	oracle_begin();
-	target_begin();
+	array_begin();
 	scsi_begin();
-	kernel_begin();
-	workers_begin();
 	writers_begin();
-	if (is_pool)
-		pool_begin();
-	hosts_begin();
-	doctors_begin();
+	daemons_begin();
 	faults_begin();
-	end = now + mix.end_us;
-	while (!violated && run_next_event(end))
-		;
+	run_for(mix.end_us);
 	if (!violated)
-		(is_pool ? pool_check_recovery : check_recovery)();
-	for (unsigned i = 0; i < mix.hosts; i++)
-		fencer_dies(&hosts[i]);
+		(is_pool ? check_pool : check_volume)();
+	for_each_host(h) fencer_kill(h);
 }
 
 static void run_and_report(uint64_t seed)
@@ -91,10 +84,11 @@ static void run_and_report(uint64_t seed)
 	add(&sums->violations, 1);
 	fault_mix_describe();
 	printf("seed %" PRIu64 ": %s\nagain: rf-sim-reservation --seeds %" PRIu64 "..%" PRIu64
-	       " --point %u --trace%s%s%s%s\n",
-	       seed, violation, seed, seed, sweep.point * INTERRUPTIONS + sweep.kind,
-	       all_rough ? " --rough" : "", several_luns ? " --luns" : "",
-	       one_at_a_time ? " --queues" : "", is_pool ? " --pool" : "");
+	       " --trace%s",
+	       seed, violation, seed, seed, is_pool ? " --pool" : "");
+	if (sweep.point)
+		printf(" --point %u", sweep.point * INTERRUPTIONS + sweep.kind);
+	putchar('\n');
 	fflush(stdout);
 }
 
@@ -125,22 +119,18 @@ static void run_job(const struct options *o)
 }
 
 #ifdef RF_MUTANT
-/*
- * Returns true if some seed detects the mutant. The harsh fault mix runs first, because it
- * detects most mutants quickly.
- */
+/* Returns true if some seed detects the mutant in a volume or a pool. */
 static bool killed(const struct options *o, uint32_t mutant, uint64_t *seed)
 {
-	for (all_rough = true;; all_rough = false) {
-		for (*seed = o->first; *seed <= o->last; ++*seed) {
-			rf_mutant = mutant;
+	rf_mutant = mutant;
+	for (*seed = o->first; *seed <= o->last; ++*seed)
+		for (unsigned i = 0; i < 2; i++) {
+			is_pool = i;
 			run_schedule(*seed);
 			if (violated)
 				return true;
 		}
-		if (!all_rough)
-			return false;
-	}
+	return false;
 }
 
 static void try_mutant(const struct options *o, uint32_t mutant, const char *name)
@@ -148,7 +138,6 @@ static void try_mutant(const struct options *o, uint32_t mutant, const char *nam
 	char how[sizeof(violation)];
 	uint64_t seed;
 
-	is_pool = strstr(name, "PR_POOL_") != NULL;
 	if (!killed(o, mutant, &seed)) {
 		printf("mutant %s SURVIVES: not tested, or not needed\n", name);
 		return;
@@ -157,7 +146,7 @@ static void try_mutant(const struct options *o, uint32_t mutant, const char *nam
 	rf_mutant = RF_MUTANT_NONE;
 	run_schedule(seed);
 	printf("mutant %s %s by %sseed %" PRIu64 ": %s\n", name,
-	       violated ? "NOT killed, nothing is clean" : "killed", all_rough ? "rough " : "",
+	       violated ? "NOT killed, nothing is clean" : "killed", is_pool ? "pool " : "",
 	       seed, how);
 	add(&sums->violations, !violated);
 }
@@ -234,12 +223,6 @@ static void parse_options(int argc, char **argv, struct options *o)
 	for (int i = 1; i < argc; i++) {
 		if (!strcmp(argv[i], "--trace"))
 			traced = true;
-		else if (!strcmp(argv[i], "--rough"))
-			all_rough = true;
-		else if (!strcmp(argv[i], "--luns"))
-			several_luns = true;
-		else if (!strcmp(argv[i], "--queues"))
-			one_at_a_time = true;
 		else if (!strcmp(argv[i], "--pool"))
 			is_pool = true;
 		else if (!strcmp(argv[i], "--mutants"))
@@ -287,8 +270,10 @@ int main(int argc, char **argv)
 		return sums->violations != sums->seeds;
 	}
 	t = &sums->tally;
-	printf("reserve: seeds=%" PRIu64 " grants=%" PRIu64 " commands=%" PRIu64
-	       " landed=%" PRIu64 " refused=%" PRIu64 " violations=%" PRIu64 "\n",
-	       sums->seeds, t->grants, t->commands, t->landed, t->refused, sums->violations);
+	printf("reserve: seeds=%" PRIu64 " exclusions=%" PRIu64 " commands=%" PRIu64
+	       " holds=%" PRIu64 " interruptions=%" PRIu64 " landed=%" PRIu64
+	       " refused=%" PRIu64 " violations=%" PRIu64 "\n",
+	       sums->seeds, t->exclusions, t->commands, t->holds, t->interruptions, t->landed,
+	       t->refused, sums->violations);
 	return sums->violations != 0;
 }

@@ -10,44 +10,25 @@
 
 /* clang-format off */
 #define RF_MUTANTS(x) \
-	x(CHAIN_LATE) \
-	x(CHAIN_OLD_GATE) \
+	x(PR_CLOSED) \
+	x(PR_CONFIRM) \
 	x(PR_DRAIN) \
-	x(PR_FREE) \
+	x(PR_FIRST) \
+	x(PR_FOLLOWS) \
+	x(PR_GROUP) \
 	x(PR_HOLD) \
-	x(PR_IN_PLACE) \
-	x(PR_KEY_CHANGE) \
+	x(PR_KEEP) \
+	x(PR_KEY) \
+	x(PR_LATE) \
+	x(PR_LEAVE) \
 	x(PR_LOST_ABORT) \
-	x(PR_OTHER_ABORT) \
-	x(PR_OWN_ABORT) \
-	x(PR_PLAIN) \
-	x(PR_POOL_ABSENT) \
-	x(PR_POOL_ANNOUNCE) \
-	x(PR_POOL_CHANGING) \
-	x(PR_POOL_LAST) \
-	x(PR_POOL_LATE) \
-	x(PR_POOL_LEAVE) \
-	x(PR_POOL_NEXT) \
-	x(PR_POOL_PLAIN) \
-	x(PR_POOL_QUIET) \
-	x(PR_POOL_RESET) \
-	x(PR_POOL_RESUME) \
-	x(PR_POOL_UNDONE) \
-	x(PR_POOL_USERS) \
-	x(PR_POOL_WAIT) \
-	x(PR_POOL_WHOLE) \
-	x(PR_QUEUE) \
-	x(PR_READ_ONLY) \
-	x(PR_REGISTRANT) \
-	x(PR_RELEASED) \
-	x(PR_RENEW) \
-	x(PR_RESTORE) \
-	x(PR_SLOW_ABORT) \
-	x(PR_STAY_REGISTERED) \
-	x(PR_WAIT_RESTART) \
-	x(PR_UNCLEAR) \
-	x(PR_UNREGISTERED) \
-	x(PR_UNSETTLED)
+	x(PR_OLD_HOST) \
+	x(PR_PENDING) \
+	x(PR_RESET) \
+	x(PR_RESUME) \
+	x(PR_TEST_WRITE) \
+	x(PR_TRUST) \
+	x(PR_WAIT)
 /* clang-format on */
 
 enum rf_mutants {

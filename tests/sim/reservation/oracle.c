@@ -1,36 +1,28 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Checks that no write of an older epoch reaches the medium after an epoch has been granted,
- * which means that EVICT or GRANT returned OK.
- *
- * A write must also not be accepted under a key whose epoch was claimed after the write was
- * submitted, if another host has led in between.
+ * Checks that no write reaches the medium after a later epoch of its lease has been opened, or
+ * after its host has shown a host lease as closed. A write belongs to the epoch in which its
+ * program has submitted it, whichever key admits it. There are no exceptions.
  */
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "world.h"
 
-#define GRANTS_MAX 256u
-
 bool violated, traced;
 char violation[256];
 struct sim_counters counters;
 
 static struct {
-	const struct host *host;
-	uint64_t epoch, at;
-} grants[GRANTS_MAX];
-static uint64_t claimed_at[GRANTS_MAX]; /* This array is indexed by epoch. */
-static unsigned count;
+	uint64_t epoch, since;
+} excluded[HOSTS_MAX];
 
-void trace(const char *fmt, ...)
+void print_trace(const char *fmt, ...)
 {
 	va_list ap;
 
-	if (!traced)
-		return;
 	printf("%10.3f ", (double)(now - 1000 * SECOND) / (double)MS);
 	va_start(ap, fmt);
 	vprintf(fmt, ap);
@@ -54,80 +46,29 @@ void report_violation(const char *fmt, ...)
 void oracle_begin(void)
 {
 	violated = false;
-	count = 0;
+	memset(excluded, 0, sizeof(excluded));
 }
 
-void oracle_claimed(uint64_t epoch)
+void oracle_exclude(unsigned lease, uint64_t epoch)
 {
-	claimed_at[epoch % GRANTS_MAX] = now;
-}
-
-void oracle_granted(const struct host *h, uint64_t epoch)
-{
-	for (unsigned i = 0; i < count; i++)
-		if (grants[i].epoch == epoch)
-			return;
-	if (count == GRANTS_MAX)
+	if (epoch <= excluded[lease].epoch)
 		return;
-	trace("host %u: granted epoch %lu", h->number + 1, (unsigned long)epoch);
-	grants[count].host = h;
-	grants[count].epoch = epoch;
-	grants[count++].at = now;
-	counters.grants++;
+	excluded[lease].epoch = epoch;
+	excluded[lease].since = now;
+	counters.exclusions++;
 }
 
-void oracle_target_forgot(void)
+void oracle_landed(const struct write *w, uint64_t accepted_at)
 {
-	for (unsigned i = 0; i < HOSTS_MAX; i++)
-		hosts[i].settled_epoch = 0;
-}
-
-bool has_superseded_writer(void)
-{
-	for (const struct host *h = hosts; h < hosts + mix.hosts; h++)
-		if (h->user_epoch != epochs &&
-		    (h->user_epoch || h->in_flight || h->queued_writes))
-			return true;
-	return false;
-}
-
-static void check_not_carried_over(const struct admission *a)
-{
-	if (a->free || a->registered_free || !a->epoch ||
-	    a->submitted >= claimed_at[a->epoch % GRANTS_MAX])
-		return;
-	for (unsigned i = 0; i < count; i++)
-		if (grants[i].host != a->host && grants[i].at > a->submitted)
-			report_violation(
-				"host %u submitted a write before epoch %lu was granted to "
-				"host %u, "
-				"and its key of epoch %lu admitted it",
-				a->host->number + 1, (unsigned long)grants[i].epoch,
-				grants[i].host->number + 1, (unsigned long)a->epoch);
-}
-
-void oracle_landed(const struct admission *a)
-{
-	uint64_t epoch = 0; /* The program wrote in this epoch. */
+	const unsigned lease = get_lease(w->host);
 
 	counters.landed++;
-	if (is_pool) {
-		pool_check_write(a);
-		return;
-	}
-	check_not_carried_over(a);
-	for (unsigned i = 0; i < count; i++)
-		if (grants[i].host == a->host && grants[i].at <= a->submitted)
-			epoch = grants[i].epoch;
-	for (unsigned i = 0; i < count; i++) {
-		if (grants[i].host == a->host || grants[i].epoch <= epoch)
-			continue;
-		report_violation("a write of host %u, epoch %lu, admitted %.3f ms before, "
-				 "landed %.3f ms after epoch %lu was granted to host %u",
-				 a->host->number + 1, (unsigned long)epoch,
-				 (double)(now - a->at) / (double)MS,
-				 (double)(now - grants[i].at) / (double)MS,
-				 (unsigned long)grants[i].epoch, grants[i].host->number + 1);
-		return;
-	}
+	if (w->epoch < excluded[lease].epoch)
+		report_violation(
+			"a stale write of host %u, epoch %" PRIu64
+			", accepted %.3f ms before, landed %.3f ms after the exclusion "
+			"for epoch %" PRIu64,
+			w->host->number + 1, w->epoch, (double)(now - accepted_at) / (double)MS,
+			(double)(now - excluded[lease].since) / (double)MS,
+			excluded[lease].epoch);
 }

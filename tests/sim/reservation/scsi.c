@@ -7,186 +7,173 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ringfence/reservation.h"
 #include "world.h"
 
 #define ATTEMPTS_MAX 256u
 #define TIMEOUT_US (7 * SECOND) /* This value equals the kernel's BLK_MIN_SG_TIMEOUT. */
+#define QUEUED_US (5 * SECOND)  /* See mix.one_at_a_time. */
 
-struct attempt {
-	bool waited_for, in_transit, queued, is_lost, has_ended;
+static struct attempt {
+	bool waited_for, in_transit, is_queued, has_ended;
 	struct fiber *fiber;
 	uint64_t run_id;
-	const struct host *host;
+	const struct host *host; /* This pointer is NULL after the host has lost power. */
 	unsigned nexus;
-	uint64_t register_us; /* See struct path. */
 	struct pr_command command;
 	struct result result;
-};
-
-static struct attempt attempts[ATTEMPTS_MAX];
+} attempts[ATTEMPTS_MAX];
+static unsigned count; /* This many entries have been used. */
+static uint64_t disturbed_until;
 
 void scsi_begin(void)
 {
-	memset(attempts, 0, sizeof(attempts));
+	count = 0;
+	disturbed_until = 0;
 }
 
-static struct attempt *new_attempt(void)
+bool scsi_is_disturbed(void)
 {
-	for (unsigned i = 0; i < ATTEMPTS_MAX; i++)
-		if (!attempts[i].waited_for && !attempts[i].in_transit)
-			return &attempts[i];
-	abort();
+	return now < disturbed_until;
+}
+
+static struct attempt *new_attempt(const struct path *p, const struct pr_command *o)
+{
+	struct attempt *a = attempts;
+
+	while (a < attempts + count && (a->in_transit || !a->has_ended ||
+					(a->waited_for && a->fiber->run_id == a->run_id)))
+		a++;
+	if (a == attempts + count && count++ == ATTEMPTS_MAX)
+		abort();
+	memset(a, 0, offsetof(struct attempt, result.response.data));
+	a->waited_for = true;
+	a->fiber = running;
+	a->run_id = running->run_id;
+	a->host = p->host;
+	a->nexus = p->nexus;
+	a->command = *o;
+	if (!o->in)
+		a->command.cancel_us = draw_time(50, faults_have_ended ? 5 * MS : 200 * MS);
+	return a;
 }
 
 /* Ends an attempt because the host has received a response or has given up. */
-static void on_attempt_ended(void *who, uint64_t host)
+static void on_attempt_ended(void *who, uint64_t host_status)
 {
 	struct attempt *a = who;
 
 	a->has_ended = true;
-	a->result.host = (uint8_t)host;
-	if (host == DID_OK && a->fiber->run_id == a->run_id)
-		target_response_seen(a->nexus, &a->command, &a->result.response);
-	if (a->fiber->run_id == a->run_id)
-		fiber_wake(a->fiber, a->run_id, 0);
-	else
-		a->waited_for = false; /* The program that sent the command has died. */
+	a->result.host = (uint8_t)host_status;
+	if (host_status && a->host)
+		trace("host %u.%u: gives up %s%u", a->host->number + 1, a->nexus,
+		      a->command.in ? "in " : "out ", a->command.action);
+	fiber_wake(a->fiber, a->run_id, 0);
 }
 
-static void on_command_arrival(void *who, uint64_t answered)
+static void on_command_arrival(void *who, uint64_t is_answered)
 {
 	struct attempt *a = who;
+	const struct pr_response *response = &a->result.response;
 
 	a->in_transit = false;
-	counters.commands++;
-	counters.changes += !a->command.in;
-	target_serve(a->nexus, &a->command, &a->result.response);
-	if (!a->command.in && a->command.action == OUT_REGISTER &&
-	    a->result.response.status == SAM_GOOD)
-		a->result.response.takes_us += a->register_us;
-	trace("  target: host %u.%u %s%u %016lx %016lx -> %02x/%x/%02x%s", a->host->number + 1,
-	      a->nexus, a->command.in ? "in " : "out ", a->command.action, a->command.key,
-	      a->command.other, a->result.response.status, a->result.response.sense,
-	      a->result.response.asc, answered ? "" : " (unheard)");
-	if (answered && a->command.timeout_us &&
-	    a->result.response.takes_us > a->command.timeout_us)
+	if (now < array_down_until) {
+		if (is_answered)
+			schedule_event(MS, on_attempt_ended, a, DID_TRANSPORT_DISRUPTED);
+		return;
+	}
+	array_execute(a->nexus, &a->command, &a->result.response);
+	if (is_answered && a->command.timeout_us && response->takes_us > a->command.timeout_us)
 		schedule_event(a->command.timeout_us, on_attempt_ended, a, DID_TIME_OUT);
-	else if (answered)
-		schedule_event(a->result.response.takes_us + a->queued * QUEUED_US +
-				       rng_scale(&sim_rng, 20, 5 * MS),
+	else if (is_answered)
+		schedule_event(response->takes_us + a->is_queued * QUEUED_US +
+				       draw_time(20, 5 * MS),
 			       on_attempt_ended, a, DID_OK);
 }
 
+/* A command arrives never, before the host gives up, or within the grace period after that. */
 static void inject_command_fault(struct attempt *a)
 {
-	uint64_t gives_up = rng_scale(&sim_rng, MS, SECOND), fate = rng_below(&sim_rng, 3);
-	bool times_out = rng_below(&sim_rng, 4) == 0;
+	const bool times_out = one_in(4);
+	const uint64_t gives_up = times_out ? TIMEOUT_US : draw_time(MS, SECOND);
 
-	if (times_out)
-		gives_up = TIMEOUT_US;
-	/*
-	 * With fate 1 the command arrives before the host gives up. With fate 2 it arrives at
-	 * any time within the grace period (A4).
-	 */
-	if (fate)
-		schedule_event(fate == 1 ? rng_below(&sim_rng, gives_up)
-					 : rng_below(&sim_rng, mix.grace_ms * MS),
-			       on_command_arrival, a, 0);
-	a->in_transit = fate != 0;
+	if (disturbed_until < now + gives_up + mix.grace_ms * MS)
+		disturbed_until = now + gives_up + mix.grace_ms * MS;
+	a->in_transit = !one_in(3);
+	if (a->in_transit)
+		schedule_event(one_in(2) ? rng_below(&sim_rng, gives_up)
+					 : gives_up + rng_below(&sim_rng, mix.grace_ms * MS),
+			       on_command_arrival, a, false);
 	schedule_event(gives_up, on_attempt_ended, a,
 		       times_out ? DID_TIME_OUT : DID_TRANSPORT_DISRUPTED);
 }
 
-/*
- * Returns true if this is a PERSISTENT RESERVE OUT and the same host has another one pending.
- */
+static bool is_change(const struct pr_command *o)
+{
+	return !o->in && o->action <= OUT_RESET;
+}
+
+/* Returns true if the host has another PERSISTENT RESERVE OUT pending. */
 static bool comes_second(const struct attempt *a)
 {
-	for (const struct attempt *b = attempts; b < attempts + ATTEMPTS_MAX; b++)
-		if (b->nexus != a->nexus && b->waited_for && b->fiber->run_id == b->run_id &&
-		    !b->queued && !b->is_lost && !b->command.in &&
-		    b->fiber->host == a->fiber->host)
-			return !a->command.in;
-	return false;
-}
-
-bool scsi_has_orphaned_register(const struct host *h)
-{
-	for (const struct attempt *a = attempts; a < attempts + ATTEMPTS_MAX; a++)
-		if (a->in_transit && a->host == h && a->fiber->run_id != a->run_id &&
-		    !a->command.in && a->command.action == OUT_REGISTER &&
-		    (is_pool || rf_pr_key_test(a->command.other)))
+	for (const struct attempt *b = attempts; b < attempts + count; b++)
+		if (b != a && b->host == a->host && !b->has_ended && !b->is_queued &&
+		    is_change(&b->command))
 			return true;
 	return false;
 }
 
-bool scsi_has_orphaned_abort(const struct host *h)
+bool scsi_has_orphan(const struct host *h)
 {
-	for (const struct attempt *a = attempts; a < attempts + ATTEMPTS_MAX; a++)
-		if (a->waited_for && !a->has_ended && a->host == h &&
-		    a->fiber->run_id != a->run_id && !a->command.in &&
-		    a->command.action == OUT_PREEMPT_ABORT)
+	for (const struct attempt *a = attempts; a < attempts + count; a++)
+		if (a->host == h && !a->has_ended && a->fiber->run_id != a->run_id)
 			return true;
 	return false;
 }
 
-void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
+void scsi_drop_orphans(const struct host *h)
 {
-	bool restores = p->is_held && p->host->is_guarded && !o->in &&
-			o->action == OUT_REGISTER && !o->key;
-	bool replaces_test_key = is_pool && !o->in && o->action == OUT_REGISTER &&
-				 rf_pr_key_test(o->key) && o->other &&
-				 !rf_pr_key_test(o->other);
-	const uint64_t diskseq = p->diskseq;
-	struct attempt *a;
+	for (struct attempt *a = attempts; a < attempts + count; a++)
+		if (a->host == h)
+			a->host = NULL;
+}
 
-	if (is_pool && !o->in && o->action == OUT_REGISTER && !o->key)
-		pool_before_register(p->host);
-	else if (!o->in && o->action == OUT_REGISTER && !o->key)
-		host_before_register(p->host, restores);
-	if (replaces_test_key)
-		pool_before_test_key_change(p->host);
-	if (is_pool && !o->in && o->action == OUT_REGISTER &&
-	    (o->key | o->other) & RF_PR_UNSETTLED)
-		pool_on_unsettled_key(p->host, !o->other);
-	pass_command_boundary(p->host);
-	a = new_attempt();
-	*a = (struct attempt){.waited_for = true,
-			      .fiber = running,
-			      .host = p->host,
-			      .run_id = running->run_id,
-			      .nexus = p->nexus,
-			      .register_us = p->register_us,
-			      .command = *o};
-	a->command.keys_read_at = running->host->preempt_keys_read_at;
-	a->command.restores = restores;
-	a->queued = one_at_a_time && comes_second(a);
-	running->host->queued_commands += a->queued;
-	/* If the disk was removed during a pause, its descriptor cannot reach the new session.
-	 */
-	if (p->cut || p->diskseq != diskseq) {
-		p->is_offline |= p->cut;
-		schedule_event(rng_scale(&sim_rng, MS, SECOND), on_attempt_ended, a,
-			       DID_NO_CONNECT);
-	} else if (p->host->lost_frame && !o->in && o->action == OUT_PREEMPT_ABORT) {
-		a->is_lost = true;
+static void send_attempt(struct path *p, struct attempt *a)
+{
+	const struct pr_command *o = &a->command;
+
+	if (p->host->lost_frame && !o->in && o->action == OUT_PREEMPT_ABORT) {
 		a->in_transit = p->host->lost_frame == LOSES_RESPONSE;
 		p->host->lost_frame = LOSES_NOTHING;
 		if (a->in_transit)
-			schedule_event(MS, on_command_arrival, a, 0);
+			schedule_event(MS, on_command_arrival, a, false);
 		schedule_event(o->timeout_us, on_attempt_ended, a, DID_TIME_OUT);
 	} else if (rng_ppm(&sim_rng, mix.command_fault_ppm)) {
 		inject_command_fault(a);
 	} else {
 		a->in_transit = true;
-		schedule_event(rng_scale(&sim_rng, 20, 5 * MS), on_command_arrival, a, 1);
+		a->is_queued = mix.one_at_a_time && is_change(o) && comes_second(a);
+		schedule_event(draw_time(20, 5 * MS), on_command_arrival, a, true);
+	}
+}
+
+void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
+{
+	const uint64_t diskseq = p->diskseq;
+	struct attempt *a;
+
+	pass_boundary(is_change(o));
+	a = new_attempt(p, o);
+	/* The descriptor of a disk that was removed in a pause cannot reach the new session. */
+	if (p->cut || p->diskseq != diskseq) {
+		p->is_offline |= p->cut;
+		schedule_event(draw_time(MS, SECOND), on_attempt_ended, a, DID_NO_CONNECT);
+	} else {
+		send_attempt(p, a);
 	}
 	fiber_wait();
-	*r = a->result;
+	memcpy(r, &a->result,
+	       offsetof(struct result, response.data) + a->result.response.bytes);
 	p->errors += r->host || r->response.status;
 	a->waited_for = false;
-	pass_command_boundary(p->host);
-	if (replaces_test_key)
-		pool_after_test_key_change(p->host);
+	pass_boundary(is_change(o));
 }

@@ -14,7 +14,7 @@ struct rf_worker {
 	void (*work)(void *of);
 	void (*end)(void *of);
 	void *of;
-	bool in_use, is_busy, idle;
+	bool in_use, is_busy, is_destroyed;
 };
 
 static struct rf_worker workers[WORKERS_MAX];
@@ -44,17 +44,22 @@ void rf_workers_wait(unsigned ms)
 	me->has_idle_worker = false;
 }
 
+static void free_worker(struct rf_worker *w)
+{
+	w->in_use = false;
+	w->end(w->of);
+}
+
 static void run_worker(void *who)
 {
 	struct rf_worker *w = who;
 
-	for (;;) {
-		w->work(w->of);
-		w->is_busy = false;
-		w->idle = w->owner->has_idle_worker = true;
-		wake_owner(w->owner);
-		fiber_wait();
-	}
+	w->work(w->of);
+	w->is_busy = false;
+	w->owner->has_idle_worker = true;
+	wake_owner(w->owner);
+	if (w->is_destroyed)
+		free_worker(w);
 }
 
 struct rf_worker *rf_worker_create(void (*work)(void *of), void (*end)(void *of), void *of)
@@ -71,18 +76,14 @@ struct rf_worker *rf_worker_create(void (*work)(void *of), void (*end)(void *of)
 	w->end = end;
 	w->of = of;
 	w->in_use = true;
-	w->is_busy = w->idle = false;
+	w->is_busy = w->is_destroyed = false;
 	return w;
 }
 
 void rf_worker_start(struct rf_worker *w)
 {
 	w->is_busy = true;
-	if (w->idle)
-		fiber_wake(&w->fiber, w->fiber.run_id, 0);
-	else
-		fiber_start(&w->fiber, running->host, run_worker, w);
-	w->idle = false;
+	fiber_start(&w->fiber, running->host, run_worker, w);
 }
 
 bool rf_worker_is_idle(struct rf_worker *w)
@@ -90,15 +91,14 @@ bool rf_worker_is_idle(struct rf_worker *w)
 	return !w->is_busy;
 }
 
-/* Destroys a worker. A command that it has sent still runs, but the response is discarded. */
 void rf_worker_destroy(struct rf_worker *w)
 {
-	fiber_end(&w->fiber);
-	w->in_use = false;
-	w->end(w->of);
+	w->is_destroyed = true;
+	if (!w->is_busy)
+		free_worker(w);
 }
 
-/* A simulated volume has at most two devices, and the fencer takes the first one alone. */
+/* A simulated volume has one device. */
 void rf_workers_for_each(unsigned first, unsigned end, bool (*visit)(void *ctx, unsigned i),
 			 void *ctx)
 {
@@ -106,9 +106,11 @@ void rf_workers_for_each(unsigned first, unsigned end, bool (*visit)(void *ctx, 
 		first++;
 }
 
-void workers_begin(void)
+void workers_kill(const struct host *h)
 {
-	for (unsigned i = 0; i < WORKERS_MAX; i++)
-		if (workers[i].in_use)
-			rf_worker_destroy(&workers[i]);
+	for (struct rf_worker *w = workers; w < workers + WORKERS_MAX; w++)
+		if (w->in_use && w->owner->host == h) {
+			fiber_end(&w->fiber);
+			w->in_use = false;
+		}
 }
