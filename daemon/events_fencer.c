@@ -3,6 +3,7 @@
  * Converts the replies and failures of the fencer processes into events for the protocol core,
  * and records the condition of each fence.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 

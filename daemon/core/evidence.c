@@ -45,6 +45,7 @@ static bool is_predecessor(const struct volume *v, const struct declared_epoch *
 {
 	const struct rf_fence_identity *own = &v->local.fence.id, *other = &known->fence;
 
+	rf_assert(v->leadership.epoch);
 	if (v->leadership.epoch == 1)
 		return true;
 	return known->epoch &&
@@ -60,6 +61,7 @@ void rf_evidence_send_evict(struct rf_core *c, struct volume *v, bool is_quiet)
 	uint64_t evidence = is_quiet ? RF_FENCE_QUIET : 0;
 
 	rf_assert(v->role == RF_ROLE_EXCLUDING);
+	rf_assert(known->requested_epoch <= v->leadership.epoch);
 	if (uses_reservations(v)) {
 		evidence |= rf_fenced_below(v) << RF_FENCE_OPENED_SHIFT;
 		if (!RF_RULE(EVIDENCE_FIRST, known->requested_epoch == v->leadership.epoch))

@@ -558,6 +558,7 @@ static bool awaits_registration(const struct volume *v)
 /* Give up a volume that this node cannot reserve, so that another node can try. */
 static void limit_registration(struct rf_core *c, struct volume *v)
 {
+	rf_assert(!v->leadership.is_slot_open && !rf_super_is_pool(&c->super));
 	if (!RF_RULE(REGISTER_LIMIT, v->exclusion.errors > 1 || rf_eviction_is_stuck(c, v)))
 		return;
 	rf_emit_own_decision(c, v, RF_DECISION_GATE_FAILED, RF_FENCE_EVICT, RF_FENCE_FAILED);

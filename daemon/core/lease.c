@@ -153,6 +153,7 @@ uint64_t rf_lease_confirmed_ns(const struct rf_core *c, const struct volume *v)
 
 static void send_confirmation(struct rf_core *c, const struct volume *v)
 {
+	rf_assert(rf_lease_confirmed_ns(c, v) <= c->now);
 	if (v->local.can & RF_FENCE_CAN_CONFIRM)
 		rf_emit_fence(c, RF_DO_CONFIRM, v, 0)->fence.read_ns =
 			RF_RULE(CONFIRM_READ, true) ? rf_lease_confirmed_ns(c, v) : c->now;

@@ -97,11 +97,11 @@ struct volume {
 	struct ballot ballot;           /* ballot.c */
 
 	/* These members hold the state of this node's leadership of the volume. */
-	enum rf_role role;            /* leadership.c */
-	struct leadership leadership; /* leadership.c */
-	struct stop stop;             /* stop.c */
-	struct closing closing;       /* leadership.c */
-	struct evidence evidence;
+	enum rf_role role;             /* leadership.c */
+	struct leadership leadership;  /* leadership.c */
+	struct stop stop;              /* stop.c */
+	struct closing closing;        /* leadership.c */
+	struct evidence evidence;      /* evidence.c */
 	struct exclusion exclusion;    /* exclusion.c */
 	struct rf_epoch sector_record; /* exclusion.c */
 	struct lease lease;            /* lease.c */

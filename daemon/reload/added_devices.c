@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Serves the fencer of added devices during a reload. See added_devices.h. */
+#include <errno.h>
 #include <stdio.h>
 #include <unistd.h>
 

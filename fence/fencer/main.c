@@ -206,7 +206,7 @@ static void print_fencer_usage(FILE *f)
 	      "  --attach             Create the volume's gate device and exit\n"
 	      "  --detach             Remove the gate device given by name= and exit\n"
 	      "  --examine            Test the fence and exit (for driver reservation, give\n"
-	      "                       device=PATH and try=no|idle|always|STEP)\n"
+	      "                       device=PATH and try=no|STEP)\n"
 	      "  --map ACTION NAME [DEVICE]\n"
 	      "                       Create, close or remove the map of a service and exit\n"
 	      "  --release            Remove the volume's reservation and keys, and exit\n"

@@ -29,7 +29,6 @@
 #ifndef RINGFENCE_FENCE_H
 #define RINGFENCE_FENCE_H
 
-#include <linux/errno.h>
 #include <linux/types.h>
 
 #include "limits.h"
@@ -159,11 +158,8 @@ enum rf_fence_result {
 	RF_FENCE_BUSY = 5,
 };
 
-/* Returns 1 if a failed EVICT request only waits for the storage, and is to be repeated. */
-static inline int rf_fence_is_waiting(__s32 error)
-{
-	return error == EINPROGRESS || error == EAGAIN;
-}
+/* True if a failed EVICT request only waits for the storage. The caller includes errno.h. */
+#define rf_fence_is_waiting(error) ((error) == EINPROGRESS || (error) == EAGAIN)
 
 /*
  * The following flags are the capabilities of a driver. The fencer reports them to the daemon
