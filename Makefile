@@ -269,7 +269,7 @@ install: all install-lib install-man
 	$(call rf_install,0755,$(DATADIR)/keepalived,$(addprefix tools/integration/agents/keepalived/,notify leads))
 	$(call rf_install_paths,$(DATADIR)/keepalived,keepalived.conf,tools/integration/agents/keepalived/keepalived.conf)
 	$(call rf_install,0644,$(DATADIR)/haproxy,tools/integration/agents/haproxy/haproxy.cfg)
-	$(call rf_install,0755,$(PLUGINDIR),$(PLUGINS:%=$(B)/lib/%.so))
+	$(call rf_install,0755,$(PLUGINDIR),$(filter $(PLUGINS:%=$(B)/lib/%.so),$(rf_built)))
 	$(call rf_install,0644,$(DATADIR),$(addprefix tools/integration/grafana/,ringfence-alerts.yml ringfence-dashboard.json))
 	$(call rf_install,0644,$(COMPLETIONDIR),tools/integration/completion/ringfence)
 	$(call rf_install,0644,$(DOCDIR),README.md)
