@@ -22,8 +22,10 @@ LAB_FENCE='reservation, gate'
 : >"$LAB/node1.log"
 lab_conf 1 >"$LAB/node1.conf"
 lab_nodes 1
-must 8 "it reports the failed fence" lab_has_logged 1 \
-	'error degraded volume=vol0 cause=fence .*does not support persistent reservations'
+# Without device-mapper, the gate fails before the device is examined.
+cause='does not support persistent reservations'
+dmsetup version >/dev/null 2>&1 || cause='Failed to open /dev/mapper/control'
+must 8 "it reports the failed fence" lab_has_logged 1 "error degraded volume=vol0 cause=fence .*$cause"
 must 8 "it joins with both fences" lab_has_logged 1 ' joined '
 never 2 "the node campaigns without its reservation" lab_has_logged 1 ' decided '
 lab_stop_node 1

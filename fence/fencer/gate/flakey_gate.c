@@ -217,19 +217,49 @@ static int grow_lease_device(struct rf_flakey_gate *k, uint64_t sectors, uint32_
 	return rf_flakey_close(k->lease_name, &closed, RF_FLAKEY_NEVER_OPENED, limit_ms);
 }
 
-int rf_flakey_gate_grow(struct rf_flakey_gate *k, uint64_t sectors, uint32_t limit_ms)
+static int reload_linear_device(const struct rf_flakey_gate *k, uint64_t sectors,
+				uint32_t limit_ms)
 {
 	char err[RF_FENCE_TEXT_BYTES];
 	struct rf_dm_status lease;
 	struct rf_dm_table table;
-	int r = grow_lease_device(k, sectors, limit_ms);
+	int r = rf_dm_get_status(k->lease_name, &lease, err, sizeof(err));
 
-	r = r ? r : rf_dm_get_status(k->lease_name, &lease, err, sizeof(err));
 	if (r)
 		return r;
 	build_linear_table(&table, &lease, sectors);
 	r = rf_dm_preload(k->name, &table);
 	return r ? r : rf_dm_swap_visible_table(k->name, limit_ms);
+}
+
+int rf_flakey_gate_grow(struct rf_flakey_gate *k, uint64_t sectors, uint32_t limit_ms)
+{
+	return grow_lease_device(k, sectors, limit_ms)
+		       ?: reload_linear_device(k, sectors, limit_ms);
+}
+
+static bool is_write_through(const char *number)
+{
+	char mode[32];
+
+	return rf_sysfs_read_line(mode, sizeof(mode), "/sys/dev/block/%s/queue/write_cache",
+				  number) &&
+	       !strcmp(mode, "write through");
+}
+
+/*
+ * A host may learn of the write cache only when it has registered at the array. A dm device
+ * drops all flushes until it gets a new table (dm_table_set_restrictions() in dm-table.c).
+ */
+static int adopt_write_cache(const struct rf_flakey_gate *k, const struct rf_dm_status *s)
+{
+	char gate[32], data[sizeof(k->loaded.data)];
+
+	snprintf(gate, sizeof(gate), "%u:%u", s->major, s->minor);
+	snprintf(data, sizeof(data), "%.*s", (int)strcspn(k->loaded.data, " "), k->loaded.data);
+	return is_write_through(gate) && !is_write_through(data)
+		       ? reload_linear_device(k, k->loaded.sectors, CLOSE_MS)
+		       : 0;
 }
 
 int rf_flakey_gate_grant(struct rf_flakey_gate *k, const struct rf_dm_status *s,
@@ -250,7 +280,7 @@ int rf_flakey_gate_grant(struct rf_flakey_gate *k, const struct rf_dm_status *s,
 		return r;
 	k->epoch = q->epoch;
 	trigger_change_uevent(s);
-	return 0;
+	return adopt_write_cache(k, s);
 }
 
 /*

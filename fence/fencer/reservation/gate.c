@@ -166,16 +166,9 @@ static uint32_t gated_get_caps(void *state, char *text, size_t bytes)
 	return 0;
 }
 
-static void gated_expect(void *state, const struct rf_fence_request *request)
-{
-	if (rf_driver_array.expect)
-		rf_driver_array.expect(((struct gated_array *)state)->array, request);
-}
-
 static void gated_confirm(void *state, const struct rf_fence_request *request)
 {
-	if (rf_driver_array.confirm)
-		rf_driver_array.confirm(((struct gated_array *)state)->array, request);
+	rf_driver_array.confirm(((struct gated_array *)state)->array, request);
 }
 
 static struct rf_fence_reply ask_gate(const struct gated_array *g,
@@ -336,7 +329,6 @@ const struct rf_driver rf_driver_reservation = {
 	.begin = gated_begin,
 	.maintain = gated_maintain,
 	.get_caps = gated_get_caps,
-	.expect = gated_expect,
 	.confirm = gated_confirm,
 	.serve = gated_serve,
 	.event_fd = gated_event_fd,
