@@ -337,6 +337,8 @@ const struct rf_pr_holds rf_pr_kernel_holds = {.ops = &hold_ops};
 int rf_pr_multipath_set_queueing(dev_t map, bool is_queueing)
 {
 	(void)map;
+	if (running->host->fails_without_path == is_queueing)
+		trace("host %u: sets queueing to %d", running->host->number + 1, is_queueing);
 	running->host->fails_without_path = !is_queueing;
 	fail_writes_without_path(running->host);
 	return 0;
