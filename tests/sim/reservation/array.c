@@ -97,17 +97,17 @@ void stall_write(struct host *h, uint64_t us)
 /* Returns true if only a key keeps a superseded program from writing. */
 static bool relies_on_keys(void)
 {
-	for_each_host(h) if (mix.gate != GATE_DEADLINE &&
-			     h->user_epoch != leases[get_lease(h)].claimed &&
-			     h->user_epoch) return true;
+	for_each_host (h)
+		if (mix.gate != GATE_DEADLINE &&
+		    h->user_epoch != leases[get_lease(h)].claimed && h->user_epoch)
+			return true;
 	return false;
 }
 
 static void on_array_ready(void *who, uint64_t arg)
 {
 	(void)who, (void)arg;
-	for_each_host(h)
-	{
+	for_each_host (h) {
 		discard_queued_writes(h);
 		writers_wake(h);
 	}

@@ -4,6 +4,7 @@
  * claim takes effect at once. A read of the claim region takes time, returns the state of some
  * moment in between, and can fail. No administrator ever confirms that a host is fenced.
  */
+#include <errno.h>
 #include <string.h>
 
 #include "world.h"
@@ -333,8 +334,7 @@ void daemons_begin(void)
 	last_request_id = RF_FENCE_SHUT_ID;
 	memset(leases, 0, sizeof(leases));
 	memset(hosts, 0, sizeof(hosts));
-	for_each_host(h)
-	{
+	for_each_host (h) {
 		h->number = (unsigned)(h - hosts);
 		for (unsigned i = 0; i < HOSTS_MAX; i++)
 			h->campaign[i] = (struct campaign){.host = h, .lease = i};

@@ -106,7 +106,8 @@ static void cut_path(struct path *p)
 static void inject_path_fault(struct host *h)
 {
 	if (one_in(4)) {
-		for_each_path(p, h) cut_path(p);
+		for_each_path (p, h)
+			cut_path(p);
 	} else {
 		cut_path(&h->path[rng_below(&sim_rng, mix.paths)]);
 	}
@@ -178,5 +179,6 @@ void faults_end(void)
 	mix.write_us = SECOND;
 	mix.read_us = MS;
 	mix.other_luns_us = mix.other_luns_us ? 1 : 0;
-	for_each_host(h) h->dies_in = 0;
+	for_each_host (h)
+		h->dies_in = 0;
 }

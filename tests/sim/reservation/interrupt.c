@@ -70,7 +70,7 @@ static void on_rival_claim(void *victim, uint64_t distance)
 {
 	const struct host *h = victim;
 
-	if (distance < mix.hosts)
+	if (distance < mix.hosts && !faults_have_ended)
 		supersede(&hosts[(h->number + distance) % mix.hosts], h);
 }
 

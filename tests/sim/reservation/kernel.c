@@ -160,9 +160,9 @@ int __wrap_open(const char *name, int flags, ...)
 {
 	if (!running) /* libgcov writes its counters at exit. */
 		return __real_open(name, flags, 0666);
-	for_each_path(p,
-		      running->host) if (!strncmp(name, "/dev/sd", 7) &&
-					 name[7] == (char)('a' + p->minor)) return new_file(p);
+	for_each_path (p, running->host)
+		if (!strncmp(name, "/dev/sd", 7) && name[7] == (char)('a' + p->minor))
+			return new_file(p);
 	errno = ENOENT;
 	return -1;
 }

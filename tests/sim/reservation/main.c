@@ -72,7 +72,8 @@ static void run_schedule(uint64_t seed)
 	run_for(mix.end_us);
 	if (!violated)
 		(is_pool ? check_pool : check_volume)();
-	for_each_host(h) fencer_kill(h);
+	for_each_host (h)
+		fencer_kill(h);
 }
 
 static void run_and_report(uint64_t seed)
@@ -119,36 +120,33 @@ static void run_job(const struct options *o)
 }
 
 #ifdef RF_MUTANT
-/* Returns true if some seed detects the mutant in a volume or a pool. */
-static bool killed(const struct options *o, uint32_t mutant, uint64_t *seed)
+/* Returns true if the seed fails with the mutant and passes without it. */
+static bool is_killed_by(uint64_t seed, uint32_t mutant, char how[sizeof(violation)])
 {
 	rf_mutant = mutant;
-	for (*seed = o->first; *seed <= o->last; ++*seed)
-		for (unsigned i = 0; i < 2; i++) {
-			is_pool = i;
-			run_schedule(*seed);
-			if (violated)
-				return true;
-		}
-	return false;
+	run_schedule(seed);
+	if (!violated)
+		return false;
+	memcpy(how, violation, sizeof(violation));
+	rf_mutant = RF_MUTANT_NONE;
+	run_schedule(seed);
+	return !violated;
 }
 
 static void try_mutant(const struct options *o, uint32_t mutant, const char *name)
 {
 	char how[sizeof(violation)];
-	uint64_t seed;
 
-	if (!killed(o, mutant, &seed)) {
-		printf("mutant %s SURVIVES: not tested, or not needed\n", name);
-		return;
+	for (uint64_t run = 2 * o->first; run <= 2 * o->last + 1; run++) {
+		is_pool = run % 2;
+		if (is_killed_by(run / 2, mutant, how)) {
+			printf("mutant %s killed by %sseed %" PRIu64 ": %s\n", name,
+			       is_pool ? "pool " : "", run / 2, how);
+			add(&sums->violations, 1);
+			return;
+		}
 	}
-	memcpy(how, violation, sizeof(how));
-	rf_mutant = RF_MUTANT_NONE;
-	run_schedule(seed);
-	printf("mutant %s %s by %sseed %" PRIu64 ": %s\n", name,
-	       violated ? "NOT killed, nothing is clean" : "killed", is_pool ? "pool " : "",
-	       seed, how);
-	add(&sums->violations, !violated);
+	printf("mutant %s SURVIVES: not tested, or not needed\n", name);
 }
 
 static const char *const mutants[] = {

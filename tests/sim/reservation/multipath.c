@@ -29,8 +29,7 @@ static void log_in(struct path *p)
 void paths_begin(struct host *h)
 {
 	last_diskseq = h->number ? last_diskseq : 0;
-	for_each_path(p, h)
-	{
+	for_each_path (p, h) {
 		const unsigned i = (unsigned)(p - h->path);
 
 		*p = (struct path){
@@ -42,8 +41,7 @@ void paths_begin(struct host *h)
 
 void paths_boot(struct host *h)
 {
-	for_each_path(p, h)
-	{
+	for_each_path (p, h) {
 		*p = (struct path){.host = h,
 				   .nexus = p->nexus,
 				   .group = p->group,
@@ -73,7 +71,8 @@ static void on_guard_poll(void *host, uint64_t arg)
 	if (h->paused_until > now || h->frozen_until > now)
 		schedule_event(GUARD_POLL_US, on_guard_poll, h, 0);
 	else if (h->has_guard)
-		for_each_path(p, h) p->is_failed |= p->is_guarded;
+		for_each_path (p, h)
+			p->is_failed |= p->is_guarded;
 }
 
 void reload_map(void *host, uint64_t arg)
@@ -82,7 +81,9 @@ void reload_map(void *host, uint64_t arg)
 
 	(void)arg;
 	trace("host %u: its map is reloaded", h->number + 1);
-	for_each_path(p, h) if (!p->is_held && !p->is_offline) activate(p);
+	for_each_path (p, h)
+		if (!p->is_held && !p->is_offline)
+			activate(p);
 	schedule_event(rng_below(&sim_rng, GUARD_POLL_US), on_guard_poll, h, 0);
 }
 
@@ -184,8 +185,9 @@ int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
 	int count = 0;
 
 	(void)sysfs, (void)major, (void)minor;
-	for_each_path(p, running->host) if (p->is_in_map) count =
-		append_disk(p, true, node, count);
+	for_each_path (p, running->host)
+		if (p->is_in_map)
+			count = append_disk(p, true, node, count);
 	if (!count && err_bytes)
 		*err = 0;
 	return count ?: -ENODEV;
@@ -194,8 +196,9 @@ int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
 int rf_pr_find_withdrawn(dev_t device, const char *wwid, struct rf_pr_blockdev *node, int count)
 {
 	(void)device, (void)wwid;
-	for_each_path(p, running->host) if (p->is_withdrawn) count =
-		append_disk(p, true, node, count);
+	for_each_path (p, running->host)
+		if (p->is_withdrawn)
+			count = append_disk(p, true, node, count);
 	return count;
 }
 
@@ -203,7 +206,8 @@ int rf_pr_find_same_wwid(const char *sysfs, const char *wwid,
 			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], int count)
 {
 	(void)sysfs, (void)wwid;
-	for_each_path(p, running->host) count = append_disk(p, false, node, count);
+	for_each_path (p, running->host)
+		count = append_disk(p, false, node, count);
 	return count;
 }
 
@@ -212,11 +216,11 @@ int rf_pr_find_lost_holds(dev_t device, const char *wwid, struct rf_pr_blockdev 
 	int count = 0;
 
 	(void)device, (void)wwid;
-	for_each_path(p, running->host) if (p->lost_diskseq)
-	{
-		node[count] = describe_disk(p, false);
-		node[count++].diskseq = p->lost_diskseq;
-	}
+	for_each_path (p, running->host)
+		if (p->lost_diskseq) {
+			node[count] = describe_disk(p, false);
+			node[count++].diskseq = p->lost_diskseq;
+		}
 	return count;
 }
 
@@ -397,8 +401,7 @@ void rf_pr_guard_admit(struct rf_pr_guard *g, const struct rf_pr_blockdev *disk,
 void guard_exits(struct host *h)
 {
 	h->has_guard = h->guards_sessions = h->is_suspended = false;
-	for_each_path(p, h)
-	{
+	for_each_path (p, h) {
 		p->needs_fail = false;
 		if (p->is_new)
 			schedule_event(10 * MS, on_udev_event, p, p->diskseq);

@@ -83,11 +83,13 @@ static void take_over_as_old_host(struct host *old, const struct host *dead)
 
 	if (victim & UNSETTLED)
 		run_for(mix.abort_ms * MS);
-	for_each_path(p, old) set_key(p, key | UNSETTLED);
+	for_each_path (p, old)
+		set_key(p, key | UNSETTLED);
 	remove_key(old, key | UNSETTLED, victim);
 	if (victim & UNSETTLED || !is_abort_trusted())
 		run_for(mix.grace_ms * MS);
-	for_each_path(p, old) set_key(p, key);
+	for_each_path (p, old)
+		set_key(p, key);
 	open_old_epoch(0, epoch);
 	old->user_epoch = epoch;
 	writers_wake(old);

@@ -31,16 +31,20 @@ static bool has_key(const struct host *h)
 
 static bool is_whole(struct host *h)
 {
-	for_each_host(other) if (!uses_all_paths(other) ||
-				 other->campaign[h->number].phase == EVICTING) return false;
+	for_each_host (other)
+		if (!uses_all_paths(other) || other->campaign[h->number].phase == EVICTING)
+			return false;
 	return true;
 }
 
 static void await_all_hosts(uint64_t limit_us)
 {
-	for_each_host(h) h->stays_out = false;
-	for_each_host(h) await(uses_all_paths, h, limit_us, "join with all its paths");
-	for_each_host(h) await(is_whole, h, limit_us, "stay in the pool");
+	for_each_host (h)
+		h->stays_out = false;
+	for_each_host (h)
+		await(uses_all_paths, h, limit_us, "join with all its paths");
+	for_each_host (h)
+		await(is_whole, h, limit_us, "stay in the pool");
 }
 
 static void check_status(void)
@@ -62,11 +66,13 @@ static void interrupt_storage(void)
 {
 	if (!one_in(4) || !array_has_room())
 		return;
-	for_each_path(p, survivor) path_cut(p);
+	for_each_path (p, survivor)
+		path_cut(p);
 	run_for(20 * SECOND);
 	fencer_restart(survivor, 0);
 	run_for(70 * SECOND);
-	for_each_path(p, survivor) path_restore(p, false);
+	for_each_path (p, survivor)
+		path_restore(p, false);
 }
 
 static void leave(struct host *h)
@@ -121,7 +127,8 @@ static void leave_one_by_one(void)
 
 	run_for(4 * mix.check_ms * MS);
 	changes = counters.changes;
-	for_each_host(h) leave(h);
+	for_each_host (h)
+		leave(h);
 	if (counters.changes != changes || lun.holder < 0)
 		report_violation("a host that leaves has changed the reservation");
 	await_all_hosts(get_recovery_limit());

@@ -6,10 +6,11 @@ static void trace_host(struct host *h)
 {
 	trace("host %u: phase=%u read_only=%d queued=%u in_flight=%u", h->number + 1,
 	      own_campaign(h)->phase, h->is_read_only, h->queued, h->in_flight);
-	for_each_path(p, h) trace(
-		"host %u.%u: in_map=%d failed=%d withdrawn=%d held=%d flushes=%d admitted=%d",
-		h->number + 1, p->nexus, p->is_in_map, p->is_failed, p->is_withdrawn,
-		p->is_held, p->sends_flushes, target_lets_write(&lun, p->nexus));
+	for_each_path (p, h)
+		trace("host %u.%u: in_map=%d failed=%d withdrawn=%d held=%d flushes=%d "
+		      "admitted=%d",
+		      h->number + 1, p->nexus, p->is_in_map, p->is_failed, p->is_withdrawn,
+		      p->is_held, p->sends_flushes, target_lets_write(&lun, p->nexus));
 }
 
 void await(bool (*is_done)(struct host *), struct host *h, uint64_t us, const char *goal)
@@ -31,9 +32,10 @@ uint64_t get_recovery_limit(void)
 
 bool uses_all_paths(struct host *h)
 {
-	for_each_path(p, h) if (!carries_data(p) || p->cut || p->is_withdrawn ||
-				p->lost_diskseq || !target_lets_write(&lun, p->nexus) ||
-				!(p->sends_flushes || mix.array.nvme)) return false;
+	for_each_path (p, h)
+		if (!carries_data(p) || p->cut || p->is_withdrawn || p->lost_diskseq ||
+		    !target_lets_write(&lun, p->nexus) || !(p->sends_flushes || mix.array.nvme))
+			return false;
 	return is_active(h) && !h->is_read_only;
 }
 
@@ -104,7 +106,9 @@ void check_key_loss_report(const struct host *h)
 
 static bool has_lasting_fault(struct host *h)
 {
-	for_each_path(p, h) if (p->cut) return true;
+	for_each_path (p, h)
+		if (p->cut)
+			return true;
 	for (unsigned i = 0; i < WRITES_MAX; i++)
 		if (lun.write[i].used && lun.write[i].lands_at > now + MS)
 			return true;
@@ -116,5 +120,9 @@ static bool has_lasting_fault(struct host *h)
 void outlast_faults(void)
 {
 	faults_end();
-	for_each_host(h) while (!violated && has_lasting_fault(h)) run_for(SECOND);
+	for_each_host (h)
+		while (!violated && has_lasting_fault(h))
+			run_for(SECOND);
+	if (array_down_until) /* The hosts notice that the array has lost their keys. */
+		run_for(2 * mix.check_ms * MS + 2 * SECOND);
 }

@@ -33,8 +33,10 @@ static bool has_won_at_last(struct host *h)
 
 static bool is_only_writer(struct host *h)
 {
-	for_each_host(other) for_each_path(
-		p, other) if (other != h && target_lets_write(&lun, p->nexus)) return false;
+	for_each_host (other)
+		for_each_path (p, other)
+			if (other != h && target_lets_write(&lun, p->nexus))
+				return false;
 	return uses_all_paths(h);
 }
 
@@ -74,8 +76,7 @@ static void check_first_takeover(void)
 static void check_visible_epoch(void)
 {
 	run_for(2 * mix.check_ms * MS);
-	for_each_host(h)
-	{
+	for_each_host (h) {
 		query_status(h);
 		check_key_loss_report(h);
 		if (h->status.result != RF_FENCE_OK || h->status.epoch != leader->user_epoch)
@@ -139,10 +140,12 @@ static void take_over_from_queueing_leader(void)
 {
 	struct host *h = pick_follower(), *old = leader;
 
-	for_each_path(p, old) path_cut(p);
+	for_each_path (p, old)
+		path_cut(p);
 	run_for(2 * SECOND);
 	take_over(h, get_recovery_limit());
-	for_each_path(p, old) path_restore(p, false);
+	for_each_path (p, old)
+		path_restore(p, false);
 	await(is_follower, old, get_recovery_limit(), "give up after a loss of all paths");
 	await(has_won_at_last, old, get_recovery_limit(),
 	      "lead again after a loss of all paths");
@@ -162,8 +165,9 @@ void check_volume(void)
 
 	outlast_faults();
 	/* A host that leads must repair its paths without a new epoch. */
-	for_each_host(h) if (is_active(h))
-		await(has_won_at_last, h, get_recovery_limit(), "use all its paths");
+	for_each_host (h)
+		if (is_active(h))
+			await(has_won_at_last, h, get_recovery_limit(), "use all its paths");
 	leader = &hosts[rng_below(&sim_rng, mix.hosts)];
 	await(has_won_at_last, leader, 2 * get_recovery_limit(), "lead");
 	await(is_only_writer, leader, get_recovery_limit(), "become the only writer");
