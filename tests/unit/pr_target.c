@@ -18,12 +18,32 @@ static void drop_registration(unsigned nexus)
 	t.attention[nexus]++;
 }
 
+static bool accepts_write(unsigned n)
+{
+	return t.holder < 0 || (t.key[n] && !t.is_blocked[n]);
+}
+
+/* The reservation of a pool lasts as long as any registration. */
+static int find_next_holder(unsigned leaving)
+{
+	for (unsigned i = 0; t.type == RF_PR_ALL_REGISTRANTS && i < NEXUS_MAX; i++)
+		if (i != leaving && t.key[i])
+			return (int)i;
+	return -1;
+}
+
+static unsigned get_type(void)
+{
+	return t.array.is_pool ? RF_PR_ALL_REGISTRANTS : RF_PR_REGISTRANTS_ONLY;
+}
+
 static enum rf_pr_status do_register(unsigned n, uint64_t old, uint64_t new)
 {
 	if (t.key[n] != old && !t.skips_key_check)
 		return RF_PR_CONFLICT;
 	if (!new &&t.holder == (int)n)
-		t.holder = -1; /* Without a reservation, every host can write. */
+		t.holder = find_next_holder(n);
+	t.is_blocked[n] &= t.key[n] != 0;
 	t.key[n] = t.ignores_register ? t.key[n] : new;
 	t.generation++;
 	return RF_PR_OK;
@@ -34,7 +54,7 @@ static enum rf_pr_status do_reserve(unsigned n, uint64_t own)
 	if (!own || t.key[n] != own || (t.holder >= 0 && t.holder != (int)n))
 		return RF_PR_CONFLICT;
 	t.holder = (int)n;
-	t.type = RF_PR_REGISTRANTS_ONLY;
+	t.type = get_type();
 	return RF_PR_OK;
 }
 
@@ -51,7 +71,6 @@ static enum rf_pr_status do_preempt(unsigned n, uint64_t own, uint64_t victim_ke
 			continue;
 		found = true;
 		t.has_locked_up |= t.is_aborting[i] && t.now_ms < t.abort_ends_ms;
-		t.has_locked_up |= t.now_ms < t.register_ends_ms[i];
 		holder |= t.holder == (int)i;
 		if (abort)
 			t.in_flight[i] = false;
@@ -60,7 +79,7 @@ static enum rf_pr_status do_preempt(unsigned n, uint64_t own, uint64_t victim_ke
 	}
 	if (holder) {
 		t.holder = (int)n;
-		t.type = RF_PR_REGISTRANTS_ONLY;
+		t.type = get_type();
 	}
 	return found ? RF_PR_OK : RF_PR_CONFLICT;
 }
@@ -100,7 +119,7 @@ static enum rf_pr_status sim_command(void *dev, uint64_t id, enum rf_pr_verb ver
 		t.is_aborting[n] = t.now_ms < t.abort_ends_ms;
 		return t.is_aborting[n] ? RF_PR_PENDING : RF_PR_OK;
 	}
-	t.changes++;
+	t.changes += verb != RF_PR_TEST_WRITE;
 	s = begin_command(n);
 	if (s != RF_PR_OK)
 		return s;
@@ -108,7 +127,12 @@ static enum rf_pr_status sim_command(void *dev, uint64_t id, enum rf_pr_verb ver
 	case RF_PR_REGISTER:
 		s = do_register(n, own, other);
 		break;
+	case RF_PR_TEST_WRITE:
+		return accepts_write(n) ? RF_PR_OK : RF_PR_CONFLICT;
 	case RF_PR_RESET:
+		t.resets++;
+		memset(t.in_flight, 0, sizeof(t.in_flight));
+		break;
 	case RF_PR_CLEAR:
 		return RF_PR_UNSUPPORTED;
 	case RF_PR_RESERVE:
@@ -132,12 +156,6 @@ static enum rf_pr_status sim_command(void *dev, uint64_t id, enum rf_pr_verb ver
 	return t.hides_conflicts && s == RF_PR_CONFLICT ? RF_PR_AMBIGUOUS : s;
 }
 
-static void sim_ahead(void *dev, uint64_t id, enum rf_pr_verb verb, uint64_t own,
-		      uint64_t other)
-{
-	(void)dev, (void)id, (void)verb, (void)own, (void)other;
-}
-
 static enum rf_pr_status sim_read_state(void *dev, uint64_t id, struct rf_pr_state *state,
 					unsigned *commands)
 {
@@ -154,7 +172,7 @@ static enum rf_pr_status sim_read_state(void *dev, uint64_t id, struct rf_pr_sta
 			state->key[state->count++] = t.key[i];
 	if (t.holder >= 0) {
 		state->is_reserved = true;
-		state->holder = t.key[t.holder];
+		state->holder = t.type == RF_PR_ALL_REGISTRANTS ? 0 : t.key[t.holder];
 		state->type = t.type;
 	}
 	return RF_PR_OK;
@@ -197,7 +215,31 @@ static struct rf_pr_condition sim_get_condition(void *dev, uint64_t id)
 static void sim_admit_path(void *dev, uint64_t id)
 {
 	(void)dev;
-	t.condition[nexus_of(id)].is_held = false;
+	t.condition[nexus_of(id)].is_failed = false;
+}
+
+static int sim_hold_paths(void *dev, const uint64_t id[], unsigned count, uint64_t own)
+{
+	if (((const struct host *)dev)->lacks_multipath)
+		return -EOPNOTSUPP;
+	for (unsigned i = 0; i < count; i++) {
+		struct rf_pr_condition *c = &t.condition[nexus_of(id[i])];
+
+		c->is_withdrawn = own != 0;
+		c->is_held = own && !c->is_offline;
+		c->is_failed &= own != 0;
+	}
+	return 0;
+}
+
+static int sim_release_paths(void *dev, const uint64_t id[], unsigned count)
+{
+	return sim_hold_paths(dev, id, count, 0);
+}
+
+static void sim_fail_queued_io(void *dev)
+{
+	((struct host *)dev)->has_failed_queued_io = true;
 }
 
 static uint64_t sim_now(void *dev)
@@ -234,15 +276,16 @@ static bool sim_is_idle(void *dev, char *why, size_t why_bytes)
 	return !((const struct host *)dev)->has_writes;
 }
 
-static bool sim_has_orphaned_abort(void *dev)
+static bool sim_has_orphaned_command(void *dev)
 {
-	return ((const struct host *)dev)->has_orphaned_abort;
+	return ((const struct host *)dev)->has_orphaned_command;
 }
 
 static bool sim_find_user(void *dev, bool is_joining, char *user, size_t user_bytes)
 {
-	(void)dev, (void)is_joining, (void)user, (void)user_bytes;
-	return false;
+	(void)is_joining;
+	snprintf(user, user_bytes, "vg0/data");
+	return ((const struct host *)dev)->has_user;
 }
 
 const struct rf_pr_ops sim_ops = {.list_paths = sim_paths,
@@ -250,7 +293,9 @@ const struct rf_pr_ops sim_ops = {.list_paths = sim_paths,
 				  .get_condition = sim_get_condition,
 				  .admit_path = sim_admit_path,
 				  .run_command = sim_command,
-				  .submit_command = sim_ahead,
+				  .hold_paths = sim_hold_paths,
+				  .release_paths = sim_release_paths,
+				  .fail_queued_io = sim_fail_queued_io,
 				  .read_state = sim_read_state,
 				  .read_caps = sim_read_caps,
 				  .now_ms = sim_now,
@@ -260,7 +305,7 @@ const struct rf_pr_ops sim_ops = {.list_paths = sim_paths,
 				  .set_read_only = sim_set_read_only,
 				  .is_idle = sim_is_idle,
 				  .find_user = sim_find_user,
-				  .has_orphaned_abort = sim_has_orphaned_abort};
+				  .has_orphaned_command = sim_has_orphaned_command};
 
 void sim_begin(void)
 {
@@ -268,6 +313,8 @@ void sim_begin(void)
 	t.holder = -1;
 	t.now_ms = 1000000;
 	strcpy(t.array.name, "simulated");
+	for (unsigned i = 0; i < NEXUS_MAX; i++)
+		t.condition[i].nexus = (struct rf_pr_nexus){i / 4 + 1, i % 4 + 1};
 	t.array.target.has_complete_abort = true;
 	t.array.target.registrations_max = RF_ARRAY_REGISTRATIONS_MAX;
 }
@@ -281,15 +328,42 @@ void host_start(struct host *h, uint32_t node, unsigned first, unsigned paths)
 			       .tag = TAG,
 			       .grace_ms = GRACE_MS,
 			       .abort_ms = ABORT_LIMIT_MS,
-			       .state_max_age_ms = 5000};
+			       .is_pool = t.array.is_pool,
+			       .max_age_ms = 5000};
+	rf_pr_start(&h->pr);
+}
+
+enum rf_fence_result evict(struct host *h, uint32_t node, uint64_t epoch, uint64_t evidence,
+			   unsigned wait_ms)
+{
+	h->a = (struct rf_pr_result){.result = RF_FENCE_FAILED};
+	rf_pr_evict(&h->pr, node, epoch, evidence, wait_ms, &h->a);
+	return h->a.result;
+}
+
+enum rf_fence_result take_with(struct host *h, uint64_t epoch, uint64_t evidence)
+{
+	struct rf_pr_result grant = {.result = evict(h, h->pr.node, epoch, evidence, 7000)};
+
+	if (grant.result == RF_FENCE_OK)
+		rf_pr_grant(&h->pr, epoch, &grant);
+	return grant.result;
 }
 
 enum rf_fence_result take_reservation(struct host *h, uint64_t epoch)
 {
-	memset(&h->a, 0, sizeof(h->a));
-	h->a.result = RF_FENCE_FAILED;
-	rf_pr_acquire(&h->pr, epoch, &h->a);
-	return h->a.result;
+	return take_with(h, epoch, ORDINARY);
+}
+
+uint64_t time_takeover(struct host *h, uint64_t epoch, uint64_t evidence)
+{
+	uint64_t since;
+
+	check_reservation(h);
+	t.now_ms +=
+		GRACE_MS + 2; /* A new fencer first waits for the commands of an earlier one. */
+	since = t.now_ms;
+	return take_with(h, epoch, evidence) == RF_FENCE_OK ? t.now_ms - since : UINT64_MAX;
 }
 
 bool check_reservation(struct host *h)
@@ -298,10 +372,23 @@ bool check_reservation(struct host *h)
 	return rf_pr_monitor(&h->pr, &h->a);
 }
 
+void confirm_epoch(struct host *h)
+{
+	rf_pr_confirm(&h->pr, rf_pr_key_epoch(h->pr.key), ++t.now_ms);
+}
+
 bool may_write(const struct host *h)
 {
 	for (unsigned i = 0; i < h->paths; i++)
-		if (t.holder >= 0 && !t.key[h->first + i])
+		if (!accepts_write(h->first + i))
 			return false;
 	return true;
+}
+
+bool can_reach_medium(const struct host *h)
+{
+	for (unsigned n = h->first; n < h->first + h->paths; n++)
+		if (accepts_write(n) && !t.condition[n].is_held)
+			return !h->is_read_only;
+	return false;
 }

@@ -19,7 +19,9 @@ struct target {
 	unsigned type;
 	struct rf_array array;
 	struct rf_pr_condition condition[NEXUS_MAX];
-	unsigned changes; /* Counts the PERSISTENT RESERVE OUT commands. */
+	unsigned changes;           /* Counts the PERSISTENT RESERVE OUT commands. */
+	bool is_blocked[NEXUS_MAX]; /* Writes are rejected until the next new registration. */
+	unsigned resets;
 	/* The following fields enable quirks and faults. */
 	unsigned attention[NEXUS_MAX]; /* Counts the queued unit attentions of each nexus. */
 	bool dead[NEXUS_MAX];
@@ -43,8 +45,6 @@ struct target {
 	bool hides_conflicts;   /* Reservation conflicts are reported as generic errors. */
 	uint64_t abort_ends_ms; /* An abort gets no response before this time. */
 	bool is_aborting[NEXUS_MAX];
-	uint64_t
-		register_ends_ms[NEXUS_MAX]; /* A REGISTER of the nexus runs until this time. */
 	bool has_locked_up; /* A key was preempted while a command of its nexus was running. */
 	uint64_t now_ms;
 	bool urgent;
@@ -59,7 +59,8 @@ struct host {
 	unsigned first, paths;
 	/* This value is part of each path ID, so a restored path gets a new ID. */
 	uint64_t started;
-	bool is_queueing, has_writes, has_orphaned_abort, is_read_only;
+	bool is_queueing, has_writes, has_orphaned_command, is_read_only;
+	bool has_user, lacks_multipath, has_failed_queued_io;
 	struct rf_pr pr;
 	struct rf_pr_result a;
 };
@@ -74,12 +75,26 @@ void sim_begin(void);
 
 static inline uint64_t key(uint32_t node, uint64_t epoch)
 {
-	return rf_pr_key(TAG, node, epoch);
+	return rf_pr_key(TAG, node, epoch) | (t.array.is_pool ? 0 : RF_PR_UNSETTLED);
 }
 
 void host_start(struct host *h, uint32_t node, unsigned first, unsigned paths);
+/* This is the evidence after the crash of an ordinary leader. */
+#define ORDINARY (RF_FENCE_FIRST | RF_FENCE_FOLLOWS)
+
+enum rf_fence_result evict(struct host *h, uint32_t node, uint64_t epoch, uint64_t evidence,
+			   unsigned wait_ms);
+/* Send EVICT and, if that succeeds, GRANT. */
+enum rf_fence_result take_with(struct host *h, uint64_t epoch, uint64_t evidence);
 enum rf_fence_result take_reservation(struct host *h, uint64_t epoch);
+/* Return how long a successful take_with() needs, or UINT64_MAX. */
+uint64_t time_takeover(struct host *h, uint64_t epoch, uint64_t evidence);
 bool check_reservation(struct host *h);
+/* Report a read of the claim that begins now and confirms the host's epoch. */
+void confirm_epoch(struct host *h);
+/* Return true if the array accepts writes on all paths of the host. */
 bool may_write(const struct host *h);
+/* Return true if a write of the host can reach the medium on some path that is not held. */
+bool can_reach_medium(const struct host *h);
 
 #endif

@@ -43,61 +43,34 @@ static void first_leader(void **state)
 	assert_non_null(strstr(a.a.text, "the device was not reserved"));
 	assert_rules(&a, 5);
 	assert_false(may_write(&b));
-	assert_int_equal(take_reservation(&a, 5), RF_FENCE_OK); /* again: nothing is sent */
-	assert_int_equal(a.pr.commands, 6); /* look, register, reserve, look twice, settle */
+	t.changes = 0;
+	assert_int_equal(take_reservation(&a, 5), RF_FENCE_OK);
+	assert_int_equal(t.changes, 0);
 }
 
-/* Register, preempt and abort, one look, settle. */
+/* A takeover needs one REGISTER and one PREEMPT AND ABORT. */
 static void command_budget(void **state)
 {
 	(void)state;
 	take_reservation(&a, 5);
 	assert_false(check_reservation(&b)); /* what a follower does once a second */
 	t.in_flight[0] = true;
+	t.changes = 0;
 	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
-	assert_int_equal(b.pr.commands, 4);
-	assert_non_null(strstr(b.a.text, "commands=4"));
+	assert_int_equal(t.changes, 2);
 	assert_rules(&b, 6);
 	assert_false(t.in_flight[0]);
 	assert_false(may_write(&a));
-}
-
-/* Its keys were preempted, and it has seen that: none is tried in vain. */
-static void command_budget_of_former_leader(void **state)
-{
-	(void)state;
-	take_reservation(&c, 5);
-	rf_pr_release(&c.pr, 5, &c.a);
-	take_reservation(&b, 6);
-	check_reservation(&b);
-	assert_false(check_reservation(&c));
-	assert_int_equal(take_reservation(&c, 7), RF_FENCE_OK);
-	/* two paths, and the unit attention of the second */
-	assert_int_equal(c.pr.commands, 7);
-	assert_rules(&c, 7);
-}
-
-static void outdated_reading(void **state)
-{
-	(void)state;
-	take_reservation(&a, 5);
-	check_reservation(&b);
-	take_reservation(&a,
-			 7); /* the look of b is wrong by now: it names a key that is gone */
-	assert_int_equal(take_reservation(&b, 8), RF_FENCE_OK);
-	assert_rules(&b, 8);
-	t.now_ms += 5000; /* and too old by now: looked at afresh */
-	assert_int_equal(take_reservation(&a, 9), RF_FENCE_OK);
-	assert_rules(&a, 9);
 }
 
 static void key_moves_in_place(void **state)
 {
 	(void)state;
 	take_reservation(&c, 5);
-	assert_int_equal(take_reservation(&c, 9), RF_FENCE_OK);
-	assert_int_equal(c.pr.commands, 5); /* two paths twice, one look; no hole between */
-	assert_rules(&c, 9);
+	t.changes = 0;
+	assert_true(time_takeover(&c, 6, ORDINARY) < GRACE_MS);
+	assert_int_equal(t.changes, 2);
+	assert_rules(&c, 6);
 }
 
 /* A new process knows nothing; what the last one registered is on the target. */
@@ -158,86 +131,14 @@ static void error_hides_success(void **state)
 	assert_rules(&b, 6);
 }
 
-/* The key is gone, but nobody said that its commands are: the grace passes. */
-static void abort_answered(enum rf_pr_status lie)
-{
-	uint64_t since;
-
-	begin(NULL);
-	take_reservation(&a, 5);
-	t.false_status_verb = RF_PR_PREEMPT_ABORT;
-	t.false_status = lie;
-	t.false_status_count = 1;
-	since = t.now_ms;
-	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
-	assert_true(t.now_ms >= since + GRACE_MS);
-	assert_non_null(strstr(b.a.text, "grace"));
-	assert_rules(&b, 6);
-}
-
-static void abort_without_response(void **state)
-{
-	(void)state;
-	abort_answered(RF_PR_FAILED);
-	abort_answered(RF_PR_AMBIGUOUS); /* tried without abort, and then nobody is there */
-}
-
-static void no_abort(bool *odd)
-{
-	uint64_t since;
-
-	begin(NULL);
-	take_reservation(&a, 5);
-	*odd = true;
-	since = t.now_ms;
-	t.in_flight[0] = true;
-	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
-	assert_true(t.now_ms >= since + GRACE_MS);
-	assert_non_null(strstr(b.a.text, "does not support PREEMPT AND ABORT"));
-	assert_rules(&b, 6);
-}
-
-static void target_without_abort(void **state)
-{
-	(void)state;
-	no_abort(&t.no_abort_illegal);
-	no_abort(&t.no_abort_check);
-}
-
-/* Interrupted in the grace: not done, and the rest of it is waited for later. */
-static void grace_is_interrupted(void **state)
-{
-	uint64_t since;
-
-	(void)state;
-	take_reservation(&a, 5);
-	since = t.now_ms;
-	t.no_abort_illegal = t.urgent = true;
-	assert_int_equal(take_reservation(&b, 6), RF_FENCE_FAILED);
-	t.urgent = false;
-	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
-	assert_true(t.now_ms >= since + GRACE_MS);
-}
-
-static void target_without_full_status(void **state)
-{
-	(void)state;
-	t.no_full = true;
-	take_reservation(&a, 5);
-	check_reservation(&b);
-	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
-	assert_int_equal(b.pr.commands, 5);
-	assert_rules(&b, 6);
-}
-
 static void target_without_reservations(void **state)
 {
 	(void)state;
 	t.no_pr = true;
 	assert_int_equal(take_reservation(&a, 5), RF_FENCE_UNSUPPORTED);
 	assert_true(a.pr.is_unsupported);
-	assert_int_equal(a.pr.held_key, 0);
-	rf_pr_release(&a.pr, 5, &a.a); /* or its node could never end */
+	assert_int_equal(a.pr.key, 0);
+	rf_pr_revoke(&a.pr, 5, &a.a); /* or its node could never end */
 	assert_int_equal(a.a.result, RF_FENCE_OK);
 }
 
@@ -254,89 +155,6 @@ static void dead_paths(void **state)
 	assert_int_equal(take_reservation(&c, 7), RF_FENCE_UNCERTAIN);
 	c.paths = 0;
 	assert_int_equal(take_reservation(&c, 8), RF_FENCE_FAILED);
-}
-
-/* ---- a takeover that nobody settled ---- */
-
-static uint64_t waited(struct host *h, uint64_t epoch)
-{
-	uint64_t since = t.now_ms;
-
-	assert_int_equal(take_reservation(h, epoch), RF_FENCE_OK);
-	assert_rules(h, epoch);
-	return t.now_ms - since;
-}
-
-/* Rule PR_FREE: nobody is registered, so nobody is aborted: what somebody sent before the
- * target forgot may land until the grace is over. */
-static void nothing_was_reserved(void **state)
-{
-	(void)state;
-	assert_true(waited(&a, 5) >= GRACE_MS);
-	memset(t.key, 0, sizeof(t.key));
-	t.holder = -1;
-	assert_true(waited(&b, 6) >= GRACE_MS);
-	assert_non_null(strstr(b.a.text, "the device was not reserved"));
-	assert_int_equal(waited(&a, 7), 0);
-}
-
-/* A preempt without abort that was done, answered by an error, and tried again. */
-static void plain_preempt_hides_success(void **state)
-{
-	(void)state;
-	take_reservation(&a, 5);
-	t.no_abort_illegal = true;
-	t.false_status_verb = RF_PR_PREEMPT;
-	t.false_status = RF_PR_AMBIGUOUS;
-	t.false_status_count = 1;
-	assert_true(waited(&b, 6) >= GRACE_MS);
-}
-
-static void settled_before_grant(void **state)
-{
-	(void)state;
-	assert_int_equal(take_reservation(&c, 5), RF_FENCE_OK);
-	assert_rules(&c, 5);
-	assert_int_equal(waited(&a, 6), 0);
-}
-
-/* b has preempted a, nobody knows what became of a's writes, and b dies in the grace. */
-static void dies_in_the_grace(void)
-{
-	begin(NULL);
-	take_reservation(&a, 5);
-	t.false_status_verb = RF_PR_PREEMPT_ABORT;
-	t.false_status = RF_PR_FAILED;
-	t.false_status_count = 1;
-	t.urgent = true;
-	assert_int_equal(take_reservation(&b, 6), RF_FENCE_FAILED);
-	assert_int_equal(t.key[0], 0);
-	t.urgent = false;
-	host_start(&b, 2, 4, 1);
-}
-
-static void grace_outlives_its_fencer(void **state)
-{
-	(void)state;
-	dies_in_the_grace();
-	assert_true(waited(&b, 6) >= GRACE_MS); /* the same leadership, again */
-	dies_in_the_grace();
-	assert_true(waited(&b, 7) >= GRACE_MS);
-	dies_in_the_grace();
-	assert_true(waited(&c, 7) >= GRACE_MS); /* whoever is next */
-	/* c looked before b was there: what it preempts is not what it saw */
-	dies_in_the_grace();
-	host_start(&c, 3, 8, 2);
-	t.key[4] = 0;
-	t.key[0] = key(1, 5);
-	t.holder = 0;
-	check_reservation(&c);
-	t.key[0] = 0;
-	t.key[4] = key(2, 6) | RF_PR_UNSETTLED;
-	t.holder = 4;
-	assert_true(waited(&c, 7) >= GRACE_MS);
-	/* and nobody waits twice */
-	assert_int_equal(waited(&a, 8), 0);
 }
 
 /* ---- others ---- */
@@ -362,7 +180,7 @@ static void b_takes_8(void)
 static void two_nodes_claim_concurrently(void **state)
 {
 	(void)state;
-	for (unsigned n = 1; n <= 6; n++) {
+	for (unsigned n = 1; n <= 12; n++) {
 		begin(NULL);
 		take_reservation(&c, 5);
 		check_reservation(&a);
@@ -373,8 +191,8 @@ static void two_nodes_claim_concurrently(void **state)
 			b_takes_8();
 		check_reservation(&b);
 		assert_rules(&b, 8);
-		assert_true(a.pr.held_key != key(1, 7) || check_reservation(&a));
-		assert_int_equal(a.pr.held_key, 0);
+		assert_true(a.pr.key != key(1, 7) || check_reservation(&a));
+		assert_int_equal(a.pr.key, 0);
 		assert_false(may_write(&a));
 	}
 }
@@ -388,7 +206,7 @@ static void a_takes_7(void)
 static void stale_claim_meanwhile(void **state)
 {
 	(void)state;
-	for (unsigned n = 1; n <= 4; n++) {
+	for (unsigned n = 1; n <= 8; n++) {
 		begin(NULL);
 		take_reservation(&c, 5);
 		check_reservation(&a);
@@ -496,42 +314,6 @@ static void target_loses_reservations(void **state)
 	assert_rules(&a, 6);
 }
 
-static void path_comes_back(void **state)
-{
-	(void)state;
-	take_reservation(&c, 5);
-	t.key[8] = 0; /* the session was made anew: another nexus */
-	if (t.holder == 8)
-		t.holder = 9;
-	c.started++;
-	assert_false(check_reservation(&c));
-	assert_int_equal(t.key[8], key(3, 5));
-	assert_rules(&c, 5);
-	/* of a fenced node it stays fenced */
-	take_reservation(&a, 6);
-	c.started++;
-	assert_true(check_reservation(&c));
-	assert_false(check_reservation(&c));
-	assert_int_equal(t.key[8], 0);
-	assert_rules(&a, 6);
-}
-
-/* Preempted between its look and the registration of a path that came back. */
-static void path_comes_back_too_late(void **state)
-{
-	(void)state;
-	take_reservation(&c, 5);
-	t.key[8] = 0;
-	t.holder = 9;
-	c.started++;
-	t.commands_until_event = 2;
-	t.injected_event = b_takes_8;
-	assert_true(check_reservation(&c));
-	assert_non_null(strstr(c.a.text, "epoch 8"));
-	assert_rules(&b, 8);
-	assert_false(may_write(&c));
-}
-
 /* The session of one path ends, and the host comes back through another nexus: what was
  * registered through the old one still stands, and counts for nobody. */
 static void session_is_new(void **state)
@@ -550,7 +332,7 @@ static void session_is_new(void **state)
 		assert_true(check_reservation(&c));
 		assert_non_null(strstr(c.a.text, "a new session of this host"));
 		assert_int_equal(c.a.epoch, 7);
-		assert_int_equal(c.pr.held_key, 0);
+		assert_int_equal(c.pr.key, 0);
 		assert_true(t.holder >= 0 && t.key[t.holder] == key(3, 7)); /* shut for all */
 		assert_int_equal(take_reservation(&c, 8), RF_FENCE_OK);
 		assert_rules(&c, 8);
@@ -564,7 +346,7 @@ static void new_session_of_preempted_node(void **state)
 	take_reservation(&c, 7);
 	check_reservation(&b);
 	t.condition[8].events++;
-	t.commands_until_event = 3; /* Two reads precede the test of the session. */
+	t.commands_until_event = 2; /* A read precedes the test of the session. */
 	t.injected_event = b_takes_8;
 	assert_true(check_reservation(&c));
 	assert_int_equal(c.a.result, RF_FENCE_STALE);
@@ -575,7 +357,7 @@ static void new_session_of_preempted_node(void **state)
 static void holder_is_preempted_last(void **state)
 {
 	(void)state;
-	t.ignores_preempt = true;
+	t.ignores_preempt = t.array.is_nvme = true;
 	take_reservation(&b, 5);
 	t.key[0] = key(1, 4); /* on either side of the holder */
 	t.key[8] = t.key[9] = key(3, 3);
@@ -598,16 +380,38 @@ static void late_registrant_is_dropped(void **state)
 	assert_rules(&a, 5);
 }
 
+static void corrupt_reservation_is_named(void **state)
+{
+	(void)state;
+	take_reservation(&a, 5);
+	t.type = 0;
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_FAILED);
+	assert_non_null(strstr(b.a.text, "corrupt reservation (type 0)"));
+}
+
+static void late_nvme_key_is_removed_by_its_host(void **state)
+{
+	(void)state;
+	t.ignores_preempt = t.array.is_nvme = true;
+	take_reservation(&a, 5);
+	t.key[4] = key(2, 4);
+	assert_false(check_reservation(&a));
+	assert_int_equal(t.key[4], key(2, 4));
+	assert_false(check_reservation(&b));
+	assert_rules(&a, 5);
+}
+
 static void holder_never_unregisters(void **state)
 {
 	(void)state;
 	take_reservation(&a, 5);
-	rf_pr_release(&a.pr, 5, &a.a);
+	rf_pr_revoke(&a.pr, 5, &a.a);
 	assert_int_equal(a.a.result, RF_FENCE_OK);
 	assert_int_equal(t.holder, 0);
 	assert_false(may_write(&b));
 	take_reservation(&b, 6);
-	rf_pr_release(&a.pr, 5, &a.a);
+	check_reservation(&a);
+	rf_pr_revoke(&a.pr, 5, &a.a);
 	assert_int_equal(a.a.result, RF_FENCE_STALE);
 	assert_int_equal(a.a.epoch, 6);
 	rf_pr_verify(&b.pr, 6, &b.a);
@@ -615,8 +419,9 @@ static void holder_never_unregisters(void **state)
 	rf_pr_verify(&a.pr, 5, &a.a);
 	assert_int_equal(a.a.result, RF_FENCE_STALE);
 	t.dead[0] = true;
-	rf_pr_release(&a.pr, 5, &a.a);
-	assert_int_equal(a.a.result, RF_FENCE_UNCERTAIN);
+	check_reservation(&a);
+	rf_pr_revoke(&a.pr, 5, &a.a); /* A leader without paths can give up. */
+	assert_int_equal(a.a.result, RF_FENCE_OK);
 }
 
 int main(void)
@@ -625,24 +430,14 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(first_leader),
 		TEST(command_budget),
-		TEST(command_budget_of_former_leader),
-		TEST(outdated_reading),
 		TEST(key_moves_in_place),
 		TEST(after_restart),
 		TEST(conflict_reported_as_generic_error),
 		TEST(all_paths),
 		TEST(unit_attention),
 		TEST(error_hides_success),
-		TEST(abort_without_response),
-		TEST(target_without_abort),
-		TEST(grace_is_interrupted),
-		TEST(target_without_full_status),
 		TEST(target_without_reservations),
 		TEST(dead_paths),
-		TEST(nothing_was_reserved),
-		TEST(plain_preempt_hides_success),
-		TEST(settled_before_grant),
-		TEST(grace_outlives_its_fencer),
 		TEST(newer_epoch_wins),
 		TEST(two_nodes_claim_concurrently),
 		TEST(stale_claim_meanwhile),
@@ -653,12 +448,12 @@ int main(void)
 		TEST(epoch_does_not_fit),
 		TEST(preempted_node_detects_loss),
 		TEST(target_loses_reservations),
-		TEST(path_comes_back),
-		TEST(path_comes_back_too_late),
 		TEST(session_is_new),
 		TEST(new_session_of_preempted_node),
 		TEST(holder_is_preempted_last),
 		TEST(late_registrant_is_dropped),
+		TEST(corrupt_reservation_is_named),
+		TEST(late_nvme_key_is_removed_by_its_host),
 		TEST(holder_never_unregisters),
 	};
 

@@ -15,13 +15,16 @@
 #include <cmocka.h>
 
 #include "daemon/lib/cache/page_cache.h"
-#include "fence/fencer/reservation/commands.h"
+#include "fence/fencer/reservation/admission.h"
+#include "fence/fencer/reservation/caching.h"
 #include "fence/fencer/reservation/device.h"
 #include "fence/fencer/reservation/host_activity.h"
+#include "fence/fencer/reservation/write_commands.h"
 #include "pr_target.h"
 
 #define PATHS 6u
 #define SLOW 3u
+#define WAIT_MS 7000u
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t revived = PTHREAD_COND_INITIALIZER;
@@ -148,9 +151,22 @@ enum rf_pr_status rf_pr_scsi_command(struct rf_pr_dev_path *p, enum rf_pr_verb v
 	unsigned n = begin(p);
 	enum rf_pr_status s = sim_ops.run_command(&h, n, verb, own, other);
 
-	registered += n == SLOW && other == (key(1, 6) | RF_PR_UNSETTLED);
+	registered += n == SLOW && other == key(1, 6);
 	pthread_mutex_unlock(&lock);
 	return s;
+}
+
+enum rf_pr_status rf_pr_test_write(int fd, const struct rf_pr_blockdev *path)
+{
+	struct rf_pr_dev_path p = {.fd = fd, .blockdev = *path};
+
+	return rf_pr_scsi_command(&p, RF_PR_TEST_WRITE, 0, 0);
+}
+
+enum rf_pr_status rf_pr_adopt_write_cache(int fd, const struct rf_pr_blockdev *path)
+{
+	(void)fd, (void)path;
+	return RF_PR_OK;
 }
 
 enum rf_pr_status rf_pr_scsi_read_state(struct rf_pr_dev_path *p, struct rf_pr_state *look,
@@ -212,7 +228,8 @@ static int start(void **state)
 			    .node = 1,
 			    .tag = TAG,
 			    .grace_ms = 1,
-			    .state_max_age_ms = 5000};
+			    .max_age_ms = 5000};
+	rf_pr_start(&pr);
 	return !pr.dev;
 }
 
@@ -222,6 +239,11 @@ static int stop(void **state)
 	silence(0, PATHS, false);
 	rf_pr_dev_free(pr.dev);
 	return 0;
+}
+
+static void take_over(uint64_t epoch)
+{
+	rf_pr_evict(&pr, 1, epoch, ORDINARY, WAIT_MS, &a);
 }
 
 static uint64_t clock_ms(void)
@@ -240,36 +262,29 @@ static void dead_paths_do_not_block(void **state)
 
 	(void)state;
 	silence(0, PATHS - 1, true);
-	rf_pr_acquire(&pr, 5, &a);
+	take_over(5);
 	assert_int_equal(a.result, RF_FENCE_OK);
 	assert_int_equal(t.key[PATHS - 1], key(1, 5));
-	assert_true(clock_ms() - since < RF_PR_WAIT_MS);
+	assert_true(clock_ms() - since < WAIT_MS);
 	since = clock_ms();
 	assert_false(rf_pr_monitor(&pr, &a)); /* nor later on */
-	assert_true(clock_ms() - since < RF_PR_WAIT_MS);
-	assert_int_equal(pr.unregistered_paths, PATHS - 1);
+	assert_true(clock_ms() - since < WAIT_MS);
+	for (unsigned i = 0; i < PATHS; i++)
+		assert_int_equal(rf_pr_may_use_path(&pr, i), i == PATHS - 1);
 }
 
-/* What was sent is not sent again, and its answer is not lost. */
-static void a_late_answer_counts(void **state)
+/* The command could be executed at any later time, so the takeover would have to wait for it.
+ */
+static void silent_path_gets_no_register(void **state)
 {
 	(void)state;
-	rf_pr_acquire(&pr, 5, &a);
-	assert_false(rf_pr_monitor(&pr, &a));
+	take_over(5);
 	silence(SLOW, SLOW + 1, true);
-	rf_pr_acquire(&pr, 6, &a);
+	take_over(6);
 	assert_int_equal(a.result, RF_FENCE_OK);
-	assert_true(pr.path[SLOW].is_pending);
-	assert_int_equal(pr.path[SLOW].key, key(1, 5));
-	silence(SLOW, SLOW + 1, false);
-	for (unsigned i = 0; i < 1000 && t.key[SLOW] != key(1, 6); i++)
-		assert_false(rf_pr_monitor(&pr, &a));
-	assert_false(rf_pr_monitor(&pr, &a));
-	for (unsigned i = 0; i < PATHS; i++)
-		assert_int_equal(t.key[i], key(1, 6));
-	assert_int_equal(pr.unregistered_paths, 0);
-	assert_int_equal(pr.path[SLOW].key, key(1, 6));
-	assert_int_equal(registered, 1);
+	assert_int_equal(registered, 0);
+	assert_int_equal(t.key[SLOW], 0);
+	assert_true(rf_pr_must_fail_path(&pr, SLOW));
 }
 
 /* On a slow array, a path answers only after the driver has gone on to the other paths. */
@@ -278,22 +293,21 @@ static void slow_read_is_collected(void **state)
 	(void)state;
 	is_first_path_slow = true;
 	silence(0, PATHS, true);
-	assert_true(rf_pr_refresh_paths(&pr, &a));
-	assert_true(rf_pr_read_state(&pr));
+	assert_true(rf_pr_read_keys(&pr, &a));
 	assert_int_equal(pr.preferred_path, 0);
 }
 
-static void abort_is_marked(void **state)
+static void registers_and_abort_are_marked(void **state)
 {
 	(void)state;
 	marks = unmarks = 0;
 	t.holder = NEXUS_MAX - 1;
 	t.key[t.holder] = key(2, 4);
 	t.type = RF_PR_REGISTRANTS_ONLY;
-	rf_pr_acquire(&pr, 5, &a);
+	take_over(5);
 	assert_int_equal(a.result, RF_FENCE_OK);
-	assert_int_equal(marks, 1);
-	assert_int_equal(unmarks, 1);
+	assert_int_equal(marks, PATHS + 1);
+	assert_int_equal(unmarks, PATHS + 1);
 }
 
 static void new_path_is_found_without_its_map(void **state)
@@ -330,9 +344,9 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup_teardown(f, start, stop)
 	const struct CMUnitTest tests[] = {
 		TEST(dead_paths_do_not_block),
-		TEST(a_late_answer_counts),
+		TEST(silent_path_gets_no_register),
 		TEST(slow_read_is_collected),
-		TEST(abort_is_marked),
+		TEST(registers_and_abort_are_marked),
 		TEST(new_path_is_found_without_its_map),
 		TEST(only_the_check_for_pending_writes_visits_the_holders),
 	};

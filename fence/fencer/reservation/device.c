@@ -466,7 +466,7 @@ static enum rf_pr_status test_path(struct rf_pr_dev_path *p)
 	return rf_pr_adopt_write_cache(p->fd, &p->blockdev) == RF_PR_OK ? s : RF_PR_FAILED;
 }
 
-static void run_path_job(void *arg)
+static void execute_job(void *arg)
 {
 	struct rf_pr_dev_path *p = arg;
 	struct rf_pr_job *j = &p->job;
@@ -495,6 +495,15 @@ static void run_path_job(void *arg)
 	}
 }
 
+static void run_path_job(void *arg)
+{
+	struct rf_pr_job *j = &((struct rf_pr_dev_path *)arg)->job;
+
+	execute_job(arg);
+	j->was_slow =
+		j->status == RF_PR_OK && dev_now_ms(NULL) - j->started_ms >= PATH_FAILOVER_MS;
+}
+
 static bool is_path_usable(const struct rf_pr_dev_path *p)
 {
 	return p && p->fd >= 0 && !p->blockdev.is_offline;
@@ -513,6 +522,7 @@ static bool start_path_job(struct rf_pr_dev *d, struct rf_pr_dev_path *p, int ty
 
 	if (!is_path_idle(p))
 		return false;
+	p->is_slow = j->was_slow;
 	j->type = type;
 	j->verb = verb;
 	j->own = own;
@@ -557,7 +567,7 @@ static unsigned get_patience_ms(const struct rf_pr_dev *d, const struct rf_pr_de
 		return d->waits_for_each_path ? RF_ARRAY_ABORT_MS : PATH_FAILOVER_MS;
 	if (d->waits_for_each_path || (is_command && j->verb != RF_PR_TEST_WRITE))
 		return COMMAND_WAIT_MS;
-	return has_alternative_path(d, p) ? PATH_FAILOVER_MS : COMMAND_WAIT_MS;
+	return !p->is_slow && has_alternative_path(d, p) ? PATH_FAILOVER_MS : COMMAND_WAIT_MS;
 }
 
 static enum rf_pr_status wait_for_path_job(struct rf_pr_dev *d, struct rf_pr_dev_path *p)

@@ -32,6 +32,7 @@ struct rf_pr_job {
 	bool collected;
 	bool avoids_full_status; /* A read must not send READ FULL STATUS. */
 	bool can_lose_frames;    /* The transport is Fibre Channel or SAS. */
+	bool was_slow; /* The last job of this path succeeded, but later than a failover. */
 	bool has_timed_out; /* The last SCSI command of this job got no response in time. */
 	enum rf_pr_status status;
 	struct rf_pr_state state;
@@ -44,6 +45,7 @@ struct rf_pr_dev_path {
 	struct rf_pr_condition condition;
 	uint32_t outages;    /* The guard's count when `condition` was determined. */
 	bool has_own_errors; /* A test write may have raised the count of errors. */
+	bool is_slow;        /* The value of job.was_slow before the current job. */
 	int fd;
 	bool is_pool;           /* The device belongs to a pool. */
 	bool lacks_full_status; /* The SCSI device does not support READ FULL STATUS. */
