@@ -104,6 +104,7 @@ $(call rf_unit_test,fencer,test_pr_pool.c pr_target.c)
 $(call rf_unit_test,fencer,test_pr_host.c)
 $(call rf_unit_test,fencer,test_pr_paths.c pr_target.c)
 $(B)/tests/pr-paths: private LDLIBS += -Wl,--wrap=stat,--wrap=open,--wrap=fstat,--wrap=close
+$(B)/tests/pr-paths: private LDLIBS += -Wl,--wrap=rf_array_describe
 $(call rf_unit_test,fencer,test_pr_hold.c)
 $(call rf_unit_test,fencer,test_pr_multipath.c)
 $(call rf_unit_test,fencer,test_pr_caching.c)

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "fence/fencer/reservation/commands.h"
 #include "pr_target.h"
 
 struct target t;
@@ -265,6 +266,11 @@ static void sim_set_read_only(void *dev, bool is_read_only)
 	((struct host *)dev)->is_read_only = is_read_only;
 }
 
+static bool sim_is_read_only(void *dev)
+{
+	return ((const struct host *)dev)->is_read_only;
+}
+
 static bool sim_probe_queues(void *dev)
 {
 	return !((const struct host *)dev)->is_queueing;
@@ -303,6 +309,7 @@ const struct rf_pr_ops sim_ops = {.list_paths = sim_paths,
 				  .has_urgent_request = sim_urgent,
 				  .probe_queues = sim_probe_queues,
 				  .set_read_only = sim_set_read_only,
+				  .is_read_only = sim_is_read_only,
 				  .is_idle = sim_is_idle,
 				  .find_user = sim_find_user,
 				  .has_orphaned_command = sim_has_orphaned_command};
@@ -336,8 +343,12 @@ void host_start(struct host *h, uint32_t node, unsigned first, unsigned paths)
 enum rf_fence_result evict(struct host *h, uint32_t node, uint64_t epoch, uint64_t evidence,
 			   unsigned wait_ms)
 {
-	h->a = (struct rf_pr_result){.result = RF_FENCE_FAILED};
-	rf_pr_evict(&h->pr, node, epoch, evidence, wait_ms, &h->a);
+	const uint64_t end_ms = t.now_ms + wait_ms;
+
+	do {
+		h->a = (struct rf_pr_result){.result = RF_FENCE_FAILED};
+		rf_pr_evict(&h->pr, node, epoch, evidence, &h->a);
+	} while (h->a.error == EINPROGRESS && rf_pr_pause(&h->pr, end_ms));
 	return h->a.result;
 }
 

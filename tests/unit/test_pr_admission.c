@@ -56,14 +56,14 @@ static void queued_write_prevents_the_registration(void **state)
 	assert_false(b.is_read_only);
 }
 
-static void service_keeps_writing_to_a_lun_without_keys(void **state)
+static void lun_without_keys_is_drained_too(void **state)
 {
 	(void)state;
 	memset(t.key, 0, sizeof(t.key));
 	t.holder = -1;
 	b.has_writes = true;
-	assert_int_equal(evict(&b, 2, 6, 0, 7000), RF_FENCE_OK);
-	assert_false(b.is_read_only);
+	assert_int_equal(evict(&b, 2, 6, 0, 7000), RF_FENCE_FAILED);
+	assert_int_equal(t.key[4], 0);
 }
 
 static void host_stays_closed_until_its_grant(void **state)
@@ -101,6 +101,17 @@ static void unanswered_register_delays_the_proof(void **state)
 	b.has_orphaned_command = true;
 	assert_int_equal(take_with(&b, 7, RF_FENCE_DRAINED), RF_FENCE_FAILED);
 	assert_int_equal(t.key[4], 0);
+}
+
+static void unfinished_key_of_a_returned_lun_is_not_adopted(void **state)
+{
+	(void)state;
+	assert_int_equal(evict(&b, 2, 6, 0, 1000), RF_FENCE_FAILED);
+	host_start(&b, 2, 4, 1);
+	b.is_read_only = b.pr.may_be_missing = true;
+	rf_pr_grant(&b.pr, 6, &b.a);
+	assert_int_equal(b.a.result, RF_FENCE_FAILED);
+	assert_true(b.is_read_only);
 }
 
 static void idle_hour_changes_nothing(void **state)
@@ -280,10 +291,11 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup(f, begin)
 	const struct CMUnitTest tests[] = {
 		TEST(queued_write_prevents_the_registration),
-		TEST(service_keeps_writing_to_a_lun_without_keys),
+		TEST(lun_without_keys_is_drained_too),
 		TEST(host_stays_closed_until_its_grant),
 		TEST(grant_only_adopts),
 		TEST(unanswered_register_delays_the_proof),
+		TEST(unfinished_key_of_a_returned_lun_is_not_adopted),
 		TEST(idle_hour_changes_nothing),
 		TEST(hold_lasts_until_a_later_read_of_the_claim),
 		TEST(hold_covers_the_paths_that_share_a_registration),

@@ -42,6 +42,12 @@ enum rf_pr_status rf_pr_try_write(void *dev, uint64_t path, const struct rf_pr_w
 	return is_admitted(path) ? RF_PR_OK : RF_PR_CONFLICT;
 }
 
+enum rf_pr_status rf_pr_test_write(int fd, const struct rf_pr_blockdev *path)
+{
+	(void)fd, (void)path;
+	return RF_PR_UNSUPPORTED;
+}
+
 const char *rf_pr_get_path_name(void *dev, uint64_t path)
 {
 	(void)dev;

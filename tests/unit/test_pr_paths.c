@@ -74,6 +74,20 @@ int rf_pr_set_read_only(const char *device, bool is_read_only)
 	return 0;
 }
 
+bool rf_pr_is_read_only(const char *device)
+{
+	(void)device;
+	return false;
+}
+
+int __wrap_rf_array_describe(struct rf_array *array, const char *sysfs, dev_t device);
+int __wrap_rf_array_describe(struct rf_array *array, const char *sysfs, dev_t device)
+{
+	(void)sysfs, (void)device;
+	*array = t.array;
+	return 0;
+}
+
 bool rf_read_through_queues(const char *device)
 {
 	(void)device;
@@ -243,7 +257,9 @@ static int stop(void **state)
 
 static void take_over(uint64_t epoch)
 {
-	rf_pr_evict(&pr, 1, epoch, ORDINARY, WAIT_MS, &a);
+	do
+		rf_pr_evict(&pr, 1, epoch, ORDINARY, &a);
+	while (a.error == EINPROGRESS && rf_pr_pause(&pr, UINT64_MAX));
 }
 
 static uint64_t clock_ms(void)

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "fence/fencer/reservation/probe.h"
 #include "pr_target.h"
 
 #define OTHER 0xabcdefull /* a key of somebody else, on nexus 15 */

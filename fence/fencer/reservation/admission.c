@@ -18,6 +18,8 @@
 #include "keys.h"
 #include "ringfence/rule.h"
 
+#define BRIEF_BACKOFF_MS 400u
+
 bool rf_pr_is_responding(struct rf_pr *p, unsigned path)
 {
 	const struct rf_pr_path *w = &p->path[path];
@@ -96,7 +98,8 @@ static bool may_unregister(struct rf_pr *p, unsigned path, uint64_t key)
 	/* RESERVE succeeds only on the path that is the holder (core_scsi3_pro_reserve()). */
 	if (!p->is_pool)
 		return rf_pr_send(p, path, RF_PR_RESERVE, key, 0) == RF_PR_CONFLICT;
-	return rf_pr_read_state(p) && p->state.count > 1;
+	return rf_pr_get_last_change_ms(p) <= rf_pr_now_ms(p) && rf_pr_read_state(p) &&
+	       p->state.count > 1;
 }
 
 /*
@@ -150,13 +153,25 @@ static unsigned count_registered_paths(const struct rf_pr *p, uint64_t key)
 	return count;
 }
 
-static void send_reserve(struct rf_pr *p, uint64_t key)
+static bool send_reserve(struct rf_pr *p, uint64_t key)
 {
 	enum rf_pr_status s = RF_PR_FAILED;
 
 	for (unsigned i = 0; i < p->path_count && s != RF_PR_OK && s != RF_PR_CONFLICT; i++)
 		if (p->path[i].key == key)
 			s = rf_pr_send(p, i, RF_PR_RESERVE, key, 0);
+	return s == RF_PR_OK || s == RF_PR_CONFLICT;
+}
+
+/* Turn the error in `a` into a wait while a path has an attempt left. */
+static enum rf_pr_progress retry_briefly(const struct rf_pr *p, struct rf_pr_result *a)
+{
+	for (const struct rf_pr_path *w = p->path; w < p->path + p->path_count; w++)
+		if (w->is_pending || (w->backoff_ms && w->backoff_ms <= BRIEF_BACKOFF_MS)) {
+			a->result = RF_FENCE_FAILED;
+			a->error = EINPROGRESS;
+		}
+	return RF_PR_RETRY;
 }
 
 /* The paths register one at a time, because some arrays delay a concurrent command by 5 s. */
@@ -186,11 +201,15 @@ static enum rf_pr_progress register_host(struct rf_pr *p, struct rf_pr_exclusion
 		if (rf_pr_is_responding(p, i) && !register_path(p, i, key))
 			rf_pr_back_off(p, &p->path[i]);
 	}
+	if (count_registered_paths(p, key)) {
+		rf_pr_wait_for(a, "Reading the keys after the registration");
+		return RF_PR_CONTINUE;
+	}
 	rf_pr_set_result(a, RF_FENCE_UNCERTAIN, EIO,
 			 "REGISTER failed on all %u paths (reservation commands=%u). Check the "
 			 "paths and run `ringfence doctor`",
 			 p->path_count, p->commands);
-	return count_registered_paths(p, key) ? RF_PR_CONTINUE : RF_PR_RETRY;
+	return retry_briefly(p, a);
 }
 
 /* Test and repair the paths of the closed host. Return the number of paths that have passed. */
@@ -214,6 +233,14 @@ static unsigned test_all_paths(struct rf_pr *p, uint64_t key)
 	return passed;
 }
 
+static bool has_mapped_path(const struct rf_pr *p)
+{
+	for (const struct rf_pr_path *w = p->path; w < p->path + p->path_count; w++)
+		if (w->verdict == RF_PR_PASSED && !w->condition.is_withdrawn)
+			return true;
+	return false;
+}
+
 /* `a` holds the result of the exclusion. */
 static enum rf_pr_progress complete_admission(struct rf_pr *p, uint64_t key,
 					      struct rf_pr_result *a)
@@ -234,16 +261,24 @@ static enum rf_pr_progress complete_admission(struct rf_pr *p, uint64_t key,
 			"The array rejects this host's writes on all %u paths, although it "
 			"has accepted the key. Check the paths and run `ringfence doctor`",
 			p->path_count);
-		return RF_PR_RETRY;
+		return retry_briefly(p, a);
+	}
+	/* A multipath device without paths reports no write cache, and a map above copies that.
+	 */
+	if (!has_mapped_path(p)) {
+		rf_pr_release_all_paths(p);
+		return rf_pr_wait_for(a,
+				      "Waiting for a path to return to the multipath device");
 	}
 	/* Linux's SCSI target has tagged a write with the replaced key, so no abort would find
 	 * it. */
-	if (p->is_read_only && !p->is_pool && !rf_pr_wait_idle(p, a))
+	if (!p->is_pool && !rf_pr_wait_idle(p, a))
 		return RF_PR_FINISHED;
 	/* The daemon's next read of the claim confirms every REGISTER up to this point. */
 	rf_pr_forget_changes(p);
 	p->key = key;
 	p->is_inherited = p->has_rejected_writes = false;
+	p->rejected_since_ms = 0;
 	p->admission_commands = p->commands;
 	rf_pr_open_paths(p);
 	strcpy(exclusion, a->text);
@@ -264,11 +299,13 @@ enum rf_pr_progress rf_pr_admit_host(struct rf_pr *p, struct rf_pr_exclusion *e,
 	if (!e->has_acted || !rf_pr_is_listed(p, key) || !count_registered_paths(p, key))
 		return register_host(p, e, key, a);
 	if (!p->state.is_reserved) {
-		send_reserve(p, key);
-		rf_pr_set_result(
-			a, RF_FENCE_UNCERTAIN, EIO,
-			"Failed to reserve the device. Check the paths and run `ringfence "
-			"doctor`");
+		if (send_reserve(p, key))
+			rf_pr_wait_for(a, "Reading the keys after RESERVE");
+		else
+			rf_pr_set_result(a, RF_FENCE_UNCERTAIN, EIO,
+					 "Failed to reserve the device. Check the paths and "
+					 "run `ringfence "
+					 "doctor`");
 		return RF_PR_CONTINUE;
 	}
 	/* A path that the array rejects cannot preempt either. */

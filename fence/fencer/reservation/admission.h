@@ -29,6 +29,9 @@ void rf_pr_forget_changes(struct rf_pr *p);
 const char *rf_pr_readmit_paths(struct rf_pr *p);
 /* Let the paths carry data that may do so, and end their holds. */
 void rf_pr_open_paths(struct rf_pr *p);
+/* Find a path that has p->key and so can preempt. If none has, let the next check register one.
+ */
+void rf_pr_find_registered_path(struct rf_pr *p);
 /* Hold the paths that a REGISTER may admit. Return how many were not held yet, or -errno. */
 int rf_pr_begin_holds(struct rf_pr *p);
 /* End all holds. The host must be closed and drained. */

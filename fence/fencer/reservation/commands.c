@@ -21,7 +21,6 @@ void rf_pr_set_result(struct rf_pr_result *a, enum rf_fence_result result, int e
 
 	a->result = result;
 	a->error = error;
-	a->is_waiting = false;
 	va_start(ap, fmt);
 	vsnprintf(a->text, sizeof(a->text), fmt, ap);
 	va_end(ap);
@@ -33,7 +32,6 @@ enum rf_pr_progress rf_pr_wait_for(struct rf_pr_result *a, const char *fmt, ...)
 
 	a->result = RF_FENCE_FAILED;
 	a->error = EINPROGRESS;
-	a->is_waiting = true;
 	va_start(ap, fmt);
 	vsnprintf(a->text, sizeof(a->text), fmt, ap);
 	va_end(ap);
@@ -114,6 +112,10 @@ static void record_result(struct rf_pr *p, struct rf_pr_path *w, enum rf_pr_stat
 		record_test_write(p, w, s);
 	else if (w->exclusion)
 		w->exclusion->status = s;
+	/* The session may have lost its key, so the path must show it again before it preempts.
+	 */
+	if (w->exclusion && s == RF_PR_CONFLICT && p->key)
+		w->key = 0;
 	w->exclusion = NULL;
 }
 
@@ -221,14 +223,10 @@ static void forget_path(struct rf_pr *p, struct rf_pr_path *w)
 	p->vanished_ms = MAX(p->vanished_ms, w->changed_ms);
 }
 
-static bool refresh_paths(struct rf_pr *p, struct rf_pr_result *a)
+static void update_paths(struct rf_pr *p, const uint64_t *id, int n)
 {
 	struct rf_pr_path now[RF_PR_PATHS_MAX] = {0};
-	uint64_t id[RF_PR_PATHS_MAX];
-	int n;
 
-	p->listed_ms = rf_pr_now_ms(p);
-	n = p->ops->list_paths(p->dev, id, a->text, sizeof(a->text));
 	for (int i = 0; i < n; i++) {
 		for (unsigned k = 0; k < p->path_count; k++)
 			if (p->path[k].id == id[i]) {
@@ -247,7 +245,19 @@ static bool refresh_paths(struct rf_pr *p, struct rf_pr_result *a)
 						     .condition = now[i].condition,
 						     .changed_ms = p->vanished_ms};
 	memcpy(p->path, now, sizeof(now));
-	p->path_count = n > 0 ? (unsigned)n : 0;
+	p->path_count = (unsigned)n;
+}
+
+/* A failed listing keeps the paths, because their commands may still be running. */
+static bool refresh_paths(struct rf_pr *p, struct rf_pr_result *a)
+{
+	uint64_t id[RF_PR_PATHS_MAX];
+	int n;
+
+	p->listed_ms = rf_pr_now_ms(p);
+	n = p->ops->list_paths(p->dev, id, a->text, sizeof(a->text));
+	if (n >= 0)
+		update_paths(p, id, n);
 	for (unsigned i = 0; i < p->path_count; i++)
 		rf_pr_collect_pending(p, i);
 	/* The commands of an earlier process count as one REGISTER without an answer. */
@@ -257,8 +267,7 @@ static bool refresh_paths(struct rf_pr *p, struct rf_pr_result *a)
 		return true;
 	a->result = RF_FENCE_FAILED;
 	a->error = n < 0 ? -n : ENODEV;
-	a->is_waiting = false;
-	return p->is_state_valid = false;
+	return p->is_state_valid = p->is_unsupported = false;
 }
 
 bool rf_pr_read_keys(struct rf_pr *p, struct rf_pr_result *a)
@@ -284,4 +293,5 @@ bool rf_pr_read_keys(struct rf_pr *p, struct rf_pr_result *a)
 void rf_pr_start(struct rf_pr *p)
 {
 	p->orphan_ms = UINT64_MAX;
+	p->is_read_only = true; /* A killed fencer leaves the flag set. */
 }

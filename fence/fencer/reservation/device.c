@@ -140,6 +140,11 @@ void rf_pr_dev_free(struct rf_pr_dev *d)
 	free(d);
 }
 
+static bool is_path_idle(const struct rf_pr_dev_path *p)
+{
+	return !p->worker || rf_worker_is_idle(p->worker);
+}
+
 static uint64_t get_path_id(const struct rf_pr_blockdev *n)
 {
 	return n->diskseq << 32 ^ (uint64_t)makedev(n->major, n->minor);
@@ -180,7 +185,8 @@ static struct rf_pr_dev_path *create_path(const struct rf_pr_dev *d,
 
 	if (p) {
 		p->blockdev = *n;
-		p->condition.nexus = rf_pr_read_nexus("/sys", n);
+		if (!n->is_deleted)
+			p->condition.nexus = rf_pr_read_nexus("/sys", n);
 		p->fd = -1;
 		p->is_pool = d->array.is_pool;
 		p->job.collected = true;
@@ -223,6 +229,19 @@ static int list_device_members(struct rf_pr_dev *d, struct rf_pr_blockdev node[R
 	return r;
 }
 
+/* The registration of a held path can outlast its disk. Return the new count, or -errno. */
+static int append_lost_holds(const struct rf_pr_dev *d, struct rf_pr_blockdev *node, int count)
+{
+	struct rf_pr_blockdev lost[RF_PR_PATHS_MAX];
+	const int found = rf_pr_find_lost_holds(d->number, d->array.wwid, lost);
+
+	for (int i = 0; i < found && count < (int)RF_PR_PATHS_MAX; i++) {
+		lost[i].is_offline = lost[i].is_deleted = true;
+		node[count++] = lost[i];
+	}
+	return found < 0 ? found : count;
+}
+
 /*
  * Also find new paths, even if multipathd has removed the device with its last path. It cannot
  * create the device again until the path guard has admitted one of them.
@@ -248,7 +267,7 @@ static int discover_blockdevs(struct rf_pr_dev *d, struct rf_pr_blockdev node[RF
 		describe_array(d, makedev(node->major, node->minor));
 	if (d->map && dev_now_ms(NULL) < d->new_path_until_ms)
 		count = rf_pr_find_same_wwid("/sys", d->array.wwid, node, count);
-	return count ?: r;
+	return (d->map ? append_lost_holds(d, node, count) : count) ?: r;
 }
 
 /*
@@ -271,15 +290,17 @@ static void update_condition(const struct rf_pr_dev *d, struct rf_pr_dev_path *p
 	p->has_own_errors &= !p->job.collected;
 	p->blockdev.is_offline = n->is_offline;
 	p->condition.is_offline = n->is_offline || guard.is_down;
+	p->condition.is_deleted = p->blockdev.is_deleted = n->is_deleted;
 	p->condition.is_passive = n->is_passive;
 	p->condition.is_failed = guard.is_failed;
-	p->condition.is_withdrawn = is_changing || (d->map && rf_pr_is_withdrawn(n));
+	p->condition.is_withdrawn =
+		is_changing || n->is_deleted || (d->map && rf_pr_is_withdrawn(n));
 	p->condition.is_held = p->condition.is_withdrawn && !is_changing &&
 			       rf_pr_read_hold(&rf_pr_kernel_holds, n, &key) > 0;
 	p->outages = guard.outages;
 	p->blockdev.errors = errors;
 	p->blockdev.is_passive = n->is_passive;
-	p->blockdev.map = n->map;
+	p->blockdev.map = n->is_deleted ? 0 : n->map;
 }
 
 static int change_holds(struct rf_pr_dev *d, const struct rf_pr_blockdev *path, unsigned count,
@@ -292,14 +313,27 @@ static int change_holds(struct rf_pr_dev *d, const struct rf_pr_blockdev *path, 
 			: -ENOMEM;
 }
 
-/* The claim of a deleted disk protects nothing. forget_path() remembers its registration. */
-static void release_lost_holds(struct rf_pr_dev *d)
+/* Keep a path that has left the device until its command has ended. */
+static unsigned drop_missing_paths(struct rf_pr_dev *d, struct rf_pr_dev_path **current,
+				   unsigned n)
 {
-	struct rf_pr_blockdev path[RF_PR_PATHS_MAX];
-	int count = d->map ? rf_pr_find_lost_holds(d->number, d->array.wwid, path) : 0;
+	for (unsigned i = 0; i < d->path_count; i++) {
+		struct rf_pr_dev_path *p = d->path[i];
+		unsigned k = 0;
 
-	if (count > 0)
-		change_holds(d, path, (unsigned)count, 0);
+		while (k < n && current[k] != p)
+			k++;
+		if (k < n)
+			continue;
+		if (is_path_idle(p) || p->job.type != RF_PR_JOB_COMMAND ||
+		    n == RF_PR_PATHS_MAX) {
+			release_path(p);
+			continue;
+		}
+		p->condition.is_offline = p->blockdev.is_offline = true;
+		current[n++] = p;
+	}
+	return n;
 }
 
 static int dev_list_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, size_t err_bytes)
@@ -312,8 +346,6 @@ static int dev_list_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, si
 
 	if (found < 0)
 		return found;
-	if (!d->waits_for_each_path)
-		release_lost_holds(d);
 	d->sent++; /* A read that began before this listing is outdated. */
 	for (int i = 0; i < found; i++) {
 		struct rf_pr_dev_path *p = find_path_by_id(d, get_path_id(&node[i]));
@@ -324,17 +356,11 @@ static int dev_list_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, si
 		update_condition(d, p, &node[i]);
 		if (p->fd < 0 && !p->blockdev.is_offline)
 			p->fd = open_blockdev(&node[i]);
-		id[n] = get_path_id(&node[i]);
 		current[n++] = p;
 	}
-	for (unsigned i = 0; i < d->path_count; i++) {
-		unsigned k = 0;
-
-		while (k < n && current[k] != d->path[i])
-			k++;
-		if (k == n)
-			release_path(d->path[i]);
-	}
+	n = drop_missing_paths(d, current, n);
+	for (unsigned i = 0; i < n; i++)
+		id[i] = get_path_id(&current[i]->blockdev);
 	memcpy(d->path, current, sizeof(current));
 	d->path_count = n;
 	return (int)n;
@@ -390,7 +416,6 @@ int rf_pr_dev_release_all(struct rf_pr_dev *d)
 	uint64_t id[RF_PR_PATHS_MAX];
 	unsigned count = 0;
 
-	release_lost_holds(d);
 	for (unsigned i = 0; i < d->path_count; i++)
 		if (d->path[i]->condition.is_withdrawn)
 			id[count++] = get_path_id(&d->path[i]->blockdev);
@@ -407,7 +432,7 @@ static void dev_fail_queued_io(void *dev)
 
 		if (!c->is_withdrawn && !c->is_offline && !c->is_failed)
 			return;
-		has_withdrawn |= c->is_withdrawn || (c->is_failed && !c->is_offline);
+		has_withdrawn |= c->is_withdrawn && !c->is_deleted;
 	}
 	if (has_withdrawn)
 		rf_pr_multipath_set_queueing(d->map, false);
@@ -447,6 +472,7 @@ bool rf_pr_dev_restrict_commands(struct rf_pr_dev *d)
 		is_restricted = !rf_pr_restrict_device("/sys", &d->array, d->number);
 	for (unsigned i = 0; i < d->path_count; i++)
 		is_restricted &=
+			d->path[i]->blockdev.is_deleted ||
 			!rf_pr_restrict_commands("/sys", &d->array, &d->path[i]->blockdev);
 	return is_restricted;
 }
@@ -507,11 +533,6 @@ static void run_path_job(void *arg)
 static bool is_path_usable(const struct rf_pr_dev_path *p)
 {
 	return p && p->fd >= 0 && !p->blockdev.is_offline;
-}
-
-static bool is_path_idle(const struct rf_pr_dev_path *p)
-{
-	return !p->worker || rf_worker_is_idle(p->worker);
 }
 
 /* Start a job on the worker of a path. Return false if the worker is busy with another job. */
@@ -726,6 +747,11 @@ static void dev_set_read_only(void *dev, bool is_read_only)
 			d->name, rf_error_text(-rc), d->name);
 }
 
+static bool dev_is_read_only(void *dev)
+{
+	return rf_pr_is_read_only(((const struct rf_pr_dev *)dev)->name);
+}
+
 static bool dev_has_orphaned_command(void *dev)
 {
 	const struct rf_pr_dev *d = dev;
@@ -772,6 +798,7 @@ const struct rf_pr_ops rf_pr_dev_ops = {
 	.probe_queues = dev_probe_queues,
 	.is_idle = dev_is_idle,
 	.set_read_only = dev_set_read_only,
+	.is_read_only = dev_is_read_only,
 	.has_orphaned_command = dev_has_orphaned_command,
 	.find_user = dev_find_user,
 };

@@ -12,18 +12,22 @@
 
 #include "commands.h"
 #include "drain.h"
-#include "keys.h"
 #include "ringfence/rule.h"
 
 #define POLL_MS 2u
 #define DRAIN_MS 2000u
+#define DRAIN_ATTEMPTS 3u
 
 static bool report_busy(const struct rf_pr *p, const char *reason, struct rf_pr_result *a)
 {
-	rf_pr_set_result(
-		a, RF_FENCE_FAILED, EBUSY,
-		"Cannot %s: %s. Stop programs that write to the device, and check its paths",
-		p->is_pool ? "join or leave the pool" : "take the reservation", reason);
+	if (p->ops->has_urgent_request(p->dev))
+		rf_pr_wait_for(a, "A more urgent request has interrupted the drain");
+	else
+		rf_pr_set_result(a, RF_FENCE_FAILED, EBUSY,
+				 "Cannot %s: %s. Stop programs that write to the device, and "
+				 "check its paths",
+				 p->is_pool ? "join or leave the pool" : "take the reservation",
+				 reason);
 	return false;
 }
 
@@ -40,27 +44,42 @@ bool rf_pr_wait_idle(struct rf_pr *p, struct rf_pr_result *a)
 	return true;
 }
 
+static bool probe_queues(struct rf_pr *p, struct rf_pr_result *a)
+{
+	return !RF_RULE(PR_DRAIN, !p->ops->probe_queues(p->dev)) ||
+	       report_busy(p, "this host is queueing I/O", a);
+}
+
+/* A write whose path fails returns to the multipath queue, where the kernel does not count it.
+ */
+static bool drain_queues(struct rf_pr *p, struct rf_pr_result *a)
+{
+	char reason[64] = "";
+
+	for (unsigned n = 0; n < DRAIN_ATTEMPTS; n++) {
+		if (!rf_pr_wait_idle(p, a) || !probe_queues(p, a))
+			return false;
+		if (!RF_RULE(PR_DRAIN, !p->ops->is_idle(p->dev, reason, sizeof(reason))))
+			return true;
+	}
+	return report_busy(p, reason, a);
+}
+
 bool rf_pr_close_host(struct rf_pr *p, bool is_joining, struct rf_pr_result *a)
 {
-	/*
-	 * A LUN without keys accepts all writes, so a registration admits nothing new. A
-	 * service is using such a LUN if its volume is switched to this fence.
-	 */
-	const bool is_free =
-		!p->is_pool && !p->may_be_missing && !rf_pr_count_state_keys(&p->state);
+	const bool needs_no_user = p->is_pool || p->is_deferred;
 	char user[56];
 
-	if (RF_RULE(PR_DRAIN, !is_free)) {
+	p->is_closed = false;
+	if (RF_RULE(PR_DRAIN, true))
 		p->ops->set_read_only(p->dev, true);
-		p->is_read_only = true;
-	}
+	p->is_read_only = true;
 	p->ops->fail_queued_io(p->dev);
 	/* Test the queues first, because find_user() would block while they are stalled. */
-	if (RF_RULE(PR_DRAIN, !p->ops->probe_queues(p->dev)))
-		return report_busy(p, "this host is queueing I/O", a);
-	if (RF_RULE(PR_DRAIN,
-		    (p->is_pool || p->is_deferred) &&
-			    p->ops->find_user(p->dev, is_joining, user, sizeof(user)))) {
+	if (needs_no_user && !probe_queues(p, a))
+		return false;
+	if (RF_RULE(PR_DRAIN, needs_no_user && p->ops->find_user(p->dev, is_joining, user,
+								 sizeof(user)))) {
 		rf_pr_set_result(
 			a, RF_FENCE_FAILED, EBUSY,
 			p->is_pool ? "The LUN is used without a host lease by %s. Stop the "
@@ -70,7 +89,5 @@ bool rf_pr_close_host(struct rf_pr *p, bool is_joining, struct rf_pr_result *a)
 			user);
 		return false;
 	}
-	p->is_closed = rf_pr_wait_idle(p, a) ||
-		       (is_free && rf_pr_read_state(p) && !rf_pr_count_state_keys(&p->state));
-	return p->is_closed;
+	return p->is_closed = drain_queues(p, a);
 }

@@ -25,8 +25,7 @@
 
 #define CHECK_MS 1000u
 #define GRACE_MS 2000u
-#define TAKEOVER_WAIT_MS 7000u /* An EVICT for a volume waits this long for the array. */
-#define HOLD_REPORT_MS 5000u   /* The status names a path that has been held this long. */
+#define HOLD_REPORT_MS 5000u /* The status names a path that has been held this long. */
 /*
  * The normal interval between reservation checks (check-ms) is divided by this number while a
  * path still cannot be used.
@@ -339,7 +338,7 @@ static int pr_event_fd(void *state)
 
 /* Exclude the older epochs of a lease, and log each change of the outcome. */
 static void evict_and_log(struct reservation *r, uint32_t node, uint64_t epoch,
-			  uint64_t evidence, unsigned wait_ms, struct rf_pr_result *a)
+			  uint64_t evidence, struct rf_pr_result *a)
 {
 	struct eviction_log *log = &r->log[node - 1];
 	const uint64_t key = r->pr.key;
@@ -347,7 +346,7 @@ static void evict_and_log(struct reservation *r, uint32_t node, uint64_t epoch,
 
 	if (log->epoch != epoch)
 		*log = (struct eviction_log){.epoch = epoch, .began_ms = rf_fencer_now_ms()};
-	rf_pr_evict(&r->pr, node, epoch, evidence, wait_ms, a);
+	rf_pr_evict(&r->pr, node, epoch, evidence, a);
 	if (r->pr.key != key) {
 		r->admitted_ms = rf_pr_now_ms(&r->pr);
 		arm_check_timer(r);
@@ -405,10 +404,11 @@ static bool continue_deferred_takeover(struct reservation *r, struct rf_pr_resul
 	const uint64_t epoch = r->deferred_epoch;
 	/* A restarted fencer can find that its predecessor has fenced the device. */
 	const bool is_inherited = p->exclusion[p->node - 1].epoch != epoch &&
-				  rf_pr_is_holder(p, rf_pr_make_key(p, p->node, epoch));
+				  rf_pr_is_holder(p, rf_pr_make_key(p, p->node, epoch)) &&
+				  !p->ops->is_read_only(p->dev);
 
 	if (!p->key && !is_inherited)
-		evict_and_log(r, p->node, epoch, 0, 0, a);
+		evict_and_log(r, p->node, epoch, 0, a);
 	/* udev may have cached blocks that the former leader changed later (rule CACHE_OPEN).
 	 */
 	else if ((is_inherited || p->confirmed_ms > r->admitted_ms) &&
@@ -473,7 +473,7 @@ static bool is_valid_request(const struct reservation *r,
 
 /* Serve EVICT or GRANT. */
 static void serve_takeover(struct reservation *r, const struct rf_fence_request *request,
-			   unsigned wait_ms, struct rf_pr_result *a)
+			   struct rf_pr_result *a)
 {
 	struct rf_pr *p = &r->pr;
 	const uint64_t key = p->key;
@@ -483,26 +483,13 @@ static void serve_takeover(struct reservation *r, const struct rf_fence_request 
 				 "%.100s is missing or not fenced yet", r->device);
 	} else if (request->verb == RF_FENCE_EVICT) {
 		evict_and_log(r, p->is_pool ? request->volume + 1 : p->node, request->epoch,
-			      request->evidence, wait_ms, a);
+			      request->evidence, a);
 	} else {
 		rf_pr_grant(p, request->epoch, a);
 		/* A renewal must not restart the timer, or the check would never run. */
 		if (p->key != key)
 			arm_check_timer(r);
 	}
-}
-
-/* Begin the exclusion on one LUN without waiting, so that the waits of all LUNs overlap. */
-static bool pr_prepare(void *state, const struct rf_fence_request *request)
-{
-	struct reservation *r = state;
-	struct rf_pr_result a = {.result = RF_FENCE_FAILED};
-
-	/* An EVICT for a pool never waits. */
-	if (request->verb != RF_FENCE_EVICT || r->pr.is_pool || !is_valid_request(r, request))
-		return true;
-	serve_takeover(r, request, 0, &a);
-	return a.result == RF_FENCE_OK || a.is_waiting;
 }
 
 /*
@@ -589,7 +576,7 @@ static void serve_request(struct reservation *r, const struct rf_fence_request *
 		return;
 	case RF_FENCE_GRANT:
 	case RF_FENCE_EVICT:
-		serve_takeover(r, request, r->pr.is_pool ? 0 : TAKEOVER_WAIT_MS, &a);
+		serve_takeover(r, request, &a);
 		break;
 	case RF_FENCE_REVOKE:
 		rf_pr_revoke(&r->pr, request->epoch, &a);
@@ -641,7 +628,6 @@ static int start_reserved_devices(void **state, char *const *params, char *err,
 		.begin = pr_begin,
 		.get_caps = pr_get_caps,
 		.confirm = pr_confirm,
-		.prepare = pr_prepare,
 		.is_concurrent = true,
 		.get_presence = pr_get_presence,
 		.defer = pr_defer,
@@ -660,7 +646,6 @@ const struct rf_driver rf_driver_array = {
 	.begin = rf_multi_device_begin,
 	.get_caps = rf_multi_device_get_caps,
 	.confirm = rf_multi_device_confirm,
-	.prepare = rf_multi_device_prepare,
 	.serve = rf_multi_device_serve,
 	.event_fd = rf_multi_device_event_fd,
 	.read_event = rf_multi_device_read_event,

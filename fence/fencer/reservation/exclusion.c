@@ -15,6 +15,7 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
+#include "admission.h"
 #include "exclusion.h"
 #include "keys.h"
 #include "ringfence/rule.h"
@@ -266,8 +267,12 @@ static enum rf_pr_progress send_exclusion_command(struct rf_pr *p, struct rf_pr_
 						  enum rf_pr_verb verb, uint64_t own,
 						  uint64_t victim, struct rf_pr_result *a)
 {
-	const int path = choose_sender(p, own);
+	int path = choose_sender(p, own);
 
+	if (path < 0 && p->key) {
+		rf_pr_find_registered_path(p);
+		path = choose_sender(p, own);
+	}
 	if (path < 0)
 		return rf_pr_wait_for(a, "Waiting for an idle path with the key of this host");
 	if (rf_pr_may_be_own_key(p, victim))
@@ -279,12 +284,6 @@ static enum rf_pr_progress send_exclusion_command(struct rf_pr *p, struct rf_pr_
 	if (rf_pr_send(p, (unsigned)path, verb, own, victim) != RF_PR_PENDING)
 		return evaluate_command(p, e, a);
 	return rf_pr_wait_for(a, "This host's preempt or reset is pending");
-}
-
-static uint32_t get_abort_limit_ms(const struct rf_pr *p, const char **why)
-{
-	*why = "no abort has proved that they have ended";
-	return MAX(p->abort_ms, p->grace_ms);
 }
 
 /*
@@ -313,7 +312,8 @@ static uint32_t get_wait_ms(const struct rf_pr *p, const struct rf_pr_exclusion 
 			return p->grace_ms;
 	}
 	*is_limit = true;
-	return get_abort_limit_ms(p, why);
+	*why = "no abort has proved that they have ended";
+	return MAX(p->abort_ms, p->grace_ms);
 }
 
 /* Only the hosts of a pool limit their writes to what a reset tolerates with iSCSI. */

@@ -118,6 +118,18 @@ void rf_pr_read_activity(const char *sysfs, dev_t device, bool with_holders,
  * The read-only flag also applies to partitions and to descriptors that are already open
  * (blkdev_write_iter() in block/fops.c). It does not stop writes from inside the kernel.
  */
+bool rf_pr_is_read_only(const char *device)
+{
+	int fd = open(device, O_RDONLY | O_NONBLOCK | O_CLOEXEC), flag = 1;
+
+	if (fd < 0)
+		return true;
+	if (ioctl(fd, BLKROGET, &flag))
+		flag = 1;
+	close(fd);
+	return flag;
+}
+
 int rf_pr_set_read_only(const char *device, bool is_read_only)
 {
 	int fd = open(device, O_RDONLY | O_NONBLOCK | O_CLOEXEC), flag = is_read_only, rc;

@@ -33,6 +33,8 @@ bool rf_pr_find_user(const char *device, bool is_joining, char *user, size_t use
 
 /* Set or clear the kernel's read-only flag of `device`. Returns 0 or -errno. */
 int rf_pr_set_read_only(const char *device, bool is_read_only);
+/* Return true if that flag is set or cannot be read. */
+bool rf_pr_is_read_only(const char *device);
 
 /*
  * Set or remove a file lock on the path device `fd` to show that a PREEMPT AND ABORT is

@@ -14,11 +14,9 @@
 #include "keys.h"
 #include "ringfence/rule.h"
 
-/* A request pauses after this many steps, in case the array accepts commands but ignores them.
- */
-#define STEPS_PER_PAUSE 8u
-/* A request that must not wait takes no further step after this time. */
-#define STEPS_MS 3000u
+/* An EVICT returns to the daemon after this many steps, or after this time. */
+#define STEPS_MAX 8u
+#define STEPS_MS 1000u
 
 static bool check_epoch_range(uint64_t epoch, struct rf_pr_result *a)
 {
@@ -91,7 +89,7 @@ static enum rf_pr_progress advance_eviction(struct rf_pr *p, struct rf_pr_exclus
 }
 
 void rf_pr_evict(struct rf_pr *p, uint32_t node, uint64_t epoch, uint64_t evidence,
-		 unsigned wait_ms, struct rf_pr_result *a)
+		 struct rf_pr_result *a)
 {
 	const uint64_t began_ms = rf_pr_now_ms(p);
 	struct rf_pr_exclusion *e;
@@ -105,21 +103,18 @@ void rf_pr_evict(struct rf_pr *p, uint32_t node, uint64_t epoch, uint64_t eviden
 	if (node == p->node && epoch != p->exclusion[node - 1].epoch) {
 		end_epoch(p, epoch - 1);
 		p->commands = 0;
+		for (unsigned i = 0; i < p->path_count; i++)
+			p->path[i].retry_ms = p->path[i].backoff_ms = 0;
 	}
 	e = rf_pr_begin_exclusion(p, node, epoch, evidence);
-	for (unsigned step = 1;; step++) {
-		enum rf_pr_progress progress = advance_eviction(p, e, a);
-		bool needs_pause = progress == RF_PR_RETRY || step % STEPS_PER_PAUSE == 0;
-
-		if (progress == RF_PR_FINISHED ||
-		    (needs_pause && !rf_pr_pause(p, began_ms + wait_ms)))
-			return;
-		if (progress == RF_PR_CONTINUE &&
-		    rf_pr_now_ms(p) > began_ms + wait_ms + STEPS_MS) {
-			rf_pr_wait_for(a, "The array is slow to answer reservation commands");
-			return;
-		}
-	}
+	for (unsigned step = 0; step < STEPS_MAX && rf_pr_now_ms(p) < began_ms + STEPS_MS;
+	     step++)
+		if (advance_eviction(p, e, a) != RF_PR_CONTINUE)
+			break;
+	/* No program uses a LUN that is added to a running volume before its GRANT. */
+	if (a->result == RF_FENCE_OK && p->may_be_missing &&
+	    RF_FENCE_OPENED_EPOCH(evidence) == epoch)
+		p->ops->set_read_only(p->dev, false);
 }
 
 void rf_pr_verify(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
@@ -144,10 +139,14 @@ void rf_pr_verify(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 static bool resume_epoch(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 {
 	if (!RF_RULE(PR_RESUME, true)) {
-		rf_pr_evict(p, p->node, epoch, RF_FENCE_DRAINED, STEPS_MS, a);
+		do
+			rf_pr_evict(p, p->node, epoch, RF_FENCE_DRAINED, a);
+		while (a->error == EINPROGRESS && rf_pr_pause(p, UINT64_MAX));
 		return a->result == RF_FENCE_OK;
 	}
-	if (epoch == p->exclusion[p->node - 1].epoch) {
+	/* With missing-devices, the flag shows that an earlier process was still waiting. */
+	if (epoch == p->exclusion[p->node - 1].epoch ||
+	    (p->may_be_missing && p->ops->is_read_only(p->dev))) {
 		rf_pr_set_result(a, RF_FENCE_FAILED, ENOENT,
 				 "The epochs before epoch %" PRIu64 " are not excluded yet",
 				 epoch);
@@ -297,11 +296,12 @@ static bool has_lost_key(const struct rf_pr *p, struct rf_pr_result *a)
 
 bool rf_pr_monitor(struct rf_pr *p, struct rf_pr_result *a)
 {
+	const bool is_read = rf_pr_read_keys(p, a);
 	const char *reason;
 
 	if (!p->key && p->has_ended)
 		p->ops->fail_queued_io(p->dev);
-	if (!rf_pr_read_keys(p, a))
+	if (!is_read)
 		return false; /* A path failure does not prove that the reservation is lost. */
 	if (!p->key) {
 		monitor_without_epoch(p);

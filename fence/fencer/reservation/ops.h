@@ -16,6 +16,7 @@ struct rf_pr_condition {
 	uint64_t events;
 	struct rf_pr_nexus nexus;
 	bool is_offline;
+	bool is_deleted; /* The disk is gone, and only its hold remains. It is also offline. */
 	bool is_passive; /* The target port accepts reservation commands, but no data. */
 	/* The path guard keeps data off the path until admit_path(). That prevents only errors.
 	 */
@@ -71,6 +72,7 @@ struct rf_pr_ops {
 	bool (*is_idle)(void *dev, char *why, size_t why_bytes);
 	/* Make the writes of programs to the device fail on this host, or allow them again. */
 	void (*set_read_only)(void *dev, bool is_read_only);
+	bool (*is_read_only)(void *dev);
 	/* Return true if another process of this host waits for a PREEMPT AND ABORT or a
 	 * REGISTER. */
 	bool (*has_orphaned_command)(void *dev);

@@ -20,7 +20,8 @@ struct rf_pr_blockdev {
 	 * out.
 	 */
 	bool is_offline;
-	dev_t map; /* The multipath device to which the path belongs, or 0. */
+	bool is_deleted; /* The disk is gone, and only its hold remains. */
+	dev_t map;       /* The multipath device to which the path belongs, or 0. */
 	/* The number of failed commands, or RF_PR_ERRORS_UNKNOWN. It is 0 with NVMe. */
 	uint32_t errors;
 	bool is_passive; /* The target port is in an ALUA state that accepts no data. */

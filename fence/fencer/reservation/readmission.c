@@ -13,6 +13,8 @@
 #include "keys.h"
 #include "ringfence/rule.h"
 
+#define LOCKED_OUT_MS 60000u
+
 /* Return true if a registration on path `j` may let path `i` write. */
 static bool may_admit(const struct rf_pr *p, unsigned j, unsigned i)
 {
@@ -28,7 +30,9 @@ static bool is_confirmed(const struct rf_pr *p, uint64_t changed_ms)
 
 static bool has_unconfirmed_key(const struct rf_pr *p, const struct rf_pr_path *w)
 {
-	return RF_RULE(PR_LATE, rf_pr_is_changing(w)) || !is_confirmed(p, w->changed_ms);
+	return RF_RULE(PR_LATE, rf_pr_is_changing(w)) ||
+	       (w->condition.is_withdrawn && !is_confirmed(p, p->orphan_ms)) ||
+	       !is_confirmed(p, w->changed_ms);
 }
 
 /* Return true if every successor of this epoch must find the registrations that admit a path.
@@ -104,6 +108,12 @@ static bool needs_hold(const struct rf_pr *p, unsigned path)
 	return false;
 }
 
+static bool is_ready(const struct rf_pr *p, unsigned path)
+{
+	return rf_pr_may_use_path(p, path) &&
+	       (!p->key || (!rf_pr_is_test_due(&p->path[path]) && !needs_hold(p, path)));
+}
+
 void rf_pr_open_paths(struct rf_pr *p)
 {
 	uint64_t id[RF_PR_PATHS_MAX];
@@ -112,8 +122,8 @@ void rf_pr_open_paths(struct rf_pr *p)
 	for (unsigned i = 0; i < p->path_count; i++) {
 		const struct rf_pr_path *w = &p->path[i];
 
-		if (!rf_pr_may_use_path(p, i) ||
-		    (p->key && (rf_pr_is_test_due(w) || needs_hold(p, i))))
+		if (p->key && w->condition.is_deleted ? !is_group_confirmed(p, i)
+						      : !is_ready(p, i))
 			continue;
 		if (w->condition.is_withdrawn)
 			id[count++] = w->id;
@@ -175,9 +185,48 @@ static void test_due_paths(struct rf_pr *p)
 		if (w->verdict != RF_PR_REJECTED && rf_pr_is_test_due(w) &&
 		    rf_pr_is_responding(p, i))
 			rf_pr_test_path(p, i, p->key);
-		if (w->verdict == RF_PR_PASSED)
-			w->key = p->key;
 	}
+}
+
+/* On Linux's SCSI target, a session without a key can write through the flag of another. */
+void rf_pr_find_registered_path(struct rf_pr *p)
+{
+	struct rf_pr_path *unregistered = NULL;
+
+	for (unsigned i = 0; i < p->path_count; i++) {
+		struct rf_pr_path *w = &p->path[i];
+
+		if (w->verdict == RF_PR_REJECTED || w->condition.is_withdrawn ||
+		    !rf_pr_is_responding(p, i))
+			continue;
+		if (rf_pr_send(p, i, RF_PR_REGISTER, p->key, p->key) == RF_PR_CONFLICT)
+			unregistered = w;
+		if (w->key == p->key)
+			return;
+	}
+	for (const struct rf_pr_path *w = p->path; w < p->path + p->path_count; w++)
+		if (!w->condition.is_offline &&
+		    (w->key == p->key || w->verdict == RF_PR_REJECTED))
+			return;
+	if (unregistered)
+		unregistered->verdict = RF_PR_REJECTED;
+}
+
+/* Return true if no registration has succeeded for a long time, although the epoch is current.
+ */
+static bool is_locked_out(struct rf_pr *p)
+{
+	bool has_rejected = false, has_other = false;
+
+	for (const struct rf_pr_path *w = p->path; w < p->path + p->path_count; w++) {
+		has_rejected |= !w->condition.is_offline && w->verdict == RF_PR_REJECTED;
+		has_other |= !w->condition.is_offline && w->verdict != RF_PR_REJECTED;
+	}
+	if (!has_rejected || has_other || !may_register_now(p))
+		p->rejected_since_ms = 0;
+	else if (!p->rejected_since_ms)
+		p->rejected_since_ms = p->listed_ms;
+	return p->rejected_since_ms && p->listed_ms - p->rejected_since_ms > LOCKED_OUT_MS;
 }
 
 const char *rf_pr_readmit_paths(struct rf_pr *p)
@@ -191,6 +240,8 @@ const char *rf_pr_readmit_paths(struct rf_pr *p)
 		return "the array rejects writes from a new session of this host";
 	if (is_out_of_room(p))
 		return "the array has no room to register a new session of this host";
+	if (is_locked_out(p))
+		return "no session of this host could be registered for a minute";
 	held = rf_pr_begin_holds(p);
 	if (held == -EOPNOTSUPP)
 		return "the array rejects writes from a session that has no multipath device";

@@ -97,7 +97,7 @@ struct rf_pr {
 	uint64_t ended_epoch; /* This epoch and all older ones have ended on this host. */
 	bool has_ended;    /* This process has ended an epoch, so no GRANT will resume one. */
 	bool is_inherited; /* An earlier fencer process has registered `key`. */
-	bool is_read_only; /* This process has set the LUN's read-only flag. */
+	bool is_read_only; /* The LUN's read-only flag may be set. */
 	bool is_closed;    /* The host has drained, and has had no GRANT since. */
 	bool is_deferred;  /* The epoch was opened without this LUN, and its service runs. */
 	/* A read of the claim that began at this time has confirmed the epoch of `key`; or 0.
@@ -106,6 +106,8 @@ struct rf_pr {
 	/* Like rf_pr_path.changed_ms, but for earlier fencer processes and for vanished paths.
 	 */
 	uint64_t orphan_ms, vanished_ms;
+	/* Since then, the array has rejected every path that responds; or 0. */
+	uint64_t rejected_since_ms;
 	bool has_lost_session;    /* A session has lost its registration when it reconnected. */
 	bool has_rejected_writes; /* That has happened to a path that was carrying data. */
 	/* The commands since the admission began, and their number when it was complete. */
@@ -113,23 +115,22 @@ struct rf_pr {
 	struct rf_pr_exclusion exclusion[RF_NODES_MAX]; /* The index is the node ID - 1. */
 };
 
-/* Holds the result of a request. The first fields are those of struct rf_fence_reply. */
+/* Holds the result of a request. The fields are those of struct rf_fence_reply. */
 struct rf_pr_result {
 	enum rf_fence_result result;
 	int error;
 	uint64_t epoch;
 	char text[RF_FENCE_TEXT_BYTES];
-	bool is_waiting; /* The request only waits for the array, and must be repeated. */
 };
 
 /* Prepare `p` for its first request. The caller has set the members up to `max_age_ms`. */
 void rf_pr_start(struct rf_pr *p);
 /*
  * Exclude the epochs before `epoch` of the lease of `node`. If that is this node, also admit
- * this host, which can write after rf_pr_grant(). The call waits for the array up to `wait_ms`.
+ * this host, which can write after rf_pr_grant(). The call never waits for the array.
  */
 void rf_pr_evict(struct rf_pr *p, uint32_t node, uint64_t epoch, uint64_t evidence,
-		 unsigned wait_ms, struct rf_pr_result *a);
+		 struct rf_pr_result *a);
 /* Prepare to admit this host to a LUN that the open `epoch` lacks. Epoch 0 cancels that. */
 void rf_pr_defer(struct rf_pr *p, uint64_t epoch);
 /* Let this host write with an existing registration. The daemon has just read the claim. */

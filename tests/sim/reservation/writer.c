@@ -228,6 +228,12 @@ bool rf_pr_find_user(const char *device, bool is_joining, char *user, size_t use
 	return running->host->user_epoch;
 }
 
+bool rf_pr_is_read_only(const char *device)
+{
+	(void)device;
+	return running->host->is_read_only;
+}
+
 int rf_pr_set_read_only(const char *device, bool is_read_only)
 {
 	(void)device;
