@@ -25,10 +25,14 @@ struct rf_pr_blockdev;
 struct rf_pr_hold_ops {
 	/*
 	 * Remove the paths from their multipath device in one reload, and record that they must
-	 * return. This does not keep a path out.
+	 * return. The device queues I/O if no active path remains. This does not keep a path
+	 * out.
 	 */
 	int (*withdraw)(void *host, const struct rf_pr_blockdev *const path[], unsigned count);
-	/* Let a withdrawn path return to its multipath device. Ignore any other path. */
+	/*
+	 * Let a withdrawn path return to its multipath device, and ignore any other path. The
+	 * device has its configured queueing again once no path is withdrawn.
+	 */
 	int (*restore)(void *host, const struct rf_pr_blockdev *path);
 	/*
 	 * Open a path with O_EXCL, and pass the descriptor to a loop device that records `key`.

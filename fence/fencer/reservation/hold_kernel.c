@@ -26,12 +26,13 @@
 #define SETTLE_POLLS 25u
 #define SETTLE_POLL_US 20000u
 
-/* The file contains each member on one line, with the disk on the first. */
+/* The file contains each member on one line, but the first has `disk` and `queues`. */
 struct withdrawal {
 	struct rf_pr_blockdev disk;
 	char wwid[ID_BYTES], map_uuid[ID_BYTES]; /* Either can be "". */
-	/* The table before the first of the device's paths was withdrawn, or "". */
-	char table[RF_PR_TABLE_BYTES];
+	/* These describe the device before the first of its paths was withdrawn. */
+	int queues;                    /* It was configured to queue I/O without paths. */
+	char table[RF_PR_TABLE_BYTES]; /* This is "" if the device did not exist. */
 };
 
 /* Selects the records of a LUN. */
@@ -69,8 +70,8 @@ static int read_record(const char *name, struct withdrawal *w)
 		return -errno;
 	w->disk = (struct rf_pr_blockdev){0};
 	is_valid = read_line(file, disk, sizeof(disk)) &&
-		   sscanf(disk, "%63s %u:%u %" SCNu64, w->disk.name, &w->disk.major,
-			  &w->disk.minor, &w->disk.diskseq) == 4 &&
+		   sscanf(disk, "%63s %u:%u %" SCNu64 " %d", w->disk.name, &w->disk.major,
+			  &w->disk.minor, &w->disk.diskseq, &w->queues) == 5 &&
 		   read_line(file, w->wwid, sizeof(w->wwid)) &&
 		   read_line(file, w->map_uuid, sizeof(w->map_uuid)) &&
 		   read_line(file, w->table, sizeof(w->table));
@@ -79,7 +80,7 @@ static int read_record(const char *name, struct withdrawal *w)
 }
 
 static int write_record(const struct rf_pr_blockdev *path, const struct lun_identity *lun,
-			const char *table)
+			const struct withdrawal *first)
 {
 	char name[RF_PR_STATE_NAME_BYTES], draft[RF_PR_STATE_NAME_BYTES];
 	FILE *file;
@@ -91,17 +92,10 @@ static int write_record(const struct rf_pr_blockdev *path, const struct lun_iden
 	file = fopen(draft, "we");
 	if (!file)
 		return -errno;
-	fprintf(file, "%s %u:%u %" PRIu64 "\n%s\n%s\n%s\n", path->name, path->major,
-		path->minor, path->diskseq, lun->wwid, lun->map_uuid, table);
+	fprintf(file, "%s %u:%u %" PRIu64 " %d\n%s\n%s\n%s\n", path->name, path->major,
+		path->minor, path->diskseq, first->queues, lun->wwid, lun->map_uuid,
+		first->table);
 	return fclose(file) || rename(draft, name) ? -errno : 0;
-}
-
-static int remove_record(const struct rf_pr_blockdev *path)
-{
-	char name[RF_PR_STATE_NAME_BYTES];
-
-	format_record_name(name, path);
-	return unlink(name) && errno != ENOENT ? -errno : 0;
 }
 
 bool rf_pr_is_withdrawn(const struct rf_pr_blockdev *path)
@@ -195,9 +189,44 @@ static int is_present(const struct rf_pr_blockdev *path)
 	return sscanf(text, "%" SCNu64, &diskseq) == 1 && diskseq == path->diskseq;
 }
 
+static bool has_queueing(const char *table)
+{
+	return strstr(table, " queue_if_no_path ");
+}
+
+static bool does_guard_queue(dev_t map)
+{
+	char name[RF_PR_STATE_NAME_BYTES];
+
+	rf_pr_format_state_name(name, RF_PR_QUEUEING_MARKER, map, 0);
+	return !access(name, F_OK);
+}
+
+static int is_other_record(const struct withdrawal *w, void *disk)
+{
+	const struct rf_pr_blockdev *own = disk;
+
+	return get_number(&w->disk) != get_number(own) || w->disk.diskseq != own->diskseq;
+}
+
+/* The last record of a device ends the queueing that withdraw_paths() may have enabled. */
+static int remove_record(const struct withdrawal *w, const struct lun_identity *lun)
+{
+	struct rf_pr_blockdev disk = w->disk;
+	char name[RF_PR_STATE_NAME_BYTES];
+	int rc = 0;
+
+	if (lun->map && *w->table && !w->queues && !does_guard_queue(lun->map) &&
+	    !visit_records(lun, is_other_record, &disk))
+		rc = rf_pr_multipath_set_queueing(lun->map, false);
+	format_record_name(name, &disk);
+	return rc ?: unlink(name) && errno != ENOENT ? -errno : 0;
+}
+
 /* ---- Withdrawing ---- */
 
 struct path_set {
+	dev_t map;
 	const struct rf_pr_blockdev *const *path;
 	unsigned count;
 };
@@ -214,18 +243,44 @@ static bool stays_in_table(dev_t number, const void *ctx)
 	return rf_block_find(&disk, "/sys", number) != -ENOENT;
 }
 
-static int copy_first_table(const struct withdrawal *w, void *table)
+static bool stays_active(dev_t number, const void *ctx)
+{
+	const struct rf_pr_blockdev path = {.major = major(number),
+					    .minor = minor(number),
+					    .map = ((const struct path_set *)ctx)->map};
+
+	return stays_in_table(number, ctx) && !rf_pr_multipath_is_failed(&path);
+}
+
+static int remove_from_map(const struct path_set *leaving, char table[RF_PR_TABLE_BYTES])
+{
+	char rest[RF_PR_TABLE_BYTES];
+	int rc = rf_pr_filter_table(table, stays_active, leaving, rest);
+
+	if (!rc)
+		rc = rf_pr_multipath_set_queueing(leaving->map, true)
+			     ?: rf_pr_multipath_read_table(leaving->map, table);
+	if (rc >= 0)
+		rc = rf_pr_filter_table(table, stays_in_table, leaving, rest);
+	if (rc < 0 || (rc = rf_pr_multipath_load_table(leaving->map, rest)))
+		return rc;
+	rf_pr_multipathd_forget(leaving->map, leaving->path, leaving->count);
+	return 0;
+}
+
+static int copy_first_record(const struct withdrawal *w, void *first)
 {
 	if (*w->table)
-		strcpy(table, w->table);
+		*(struct withdrawal *)first = *w;
 	return !!*w->table;
 }
 
 static int withdraw_paths(void *host, const struct rf_pr_blockdev *const path[], unsigned count)
 {
-	char table[RF_PR_TABLE_BYTES] = "", first[RF_PR_TABLE_BYTES], rest[RF_PR_TABLE_BYTES];
-	struct lun_identity lun;
 	bool is_multipath = false, is_listed = false;
+	char table[RF_PR_TABLE_BYTES] = "";
+	struct withdrawal first;
+	struct lun_identity lun;
 	dev_t map = 0;
 	int rc;
 
@@ -238,21 +293,16 @@ static int withdraw_paths(void *host, const struct rf_pr_blockdev *const path[],
 		return count ? -EOPNOTSUPP : 0;
 	lun = identify_lun_of_path(map, path[0]);
 	rc = lun.map ? rf_pr_multipath_read_table(lun.map, table) : 0;
-	strcpy(first, table);
-	if (rc || (rc = visit_records(&lun, copy_first_table, first)) < 0)
+	strcpy(first.table, table);
+	first.queues = has_queueing(table) && !does_guard_queue(lun.map);
+	if (rc || (rc = visit_records(&lun, copy_first_record, &first)) < 0)
 		return rc;
 	for (unsigned i = 0; i < count; i++) {
-		if (!rf_pr_is_withdrawn(path[i]) && (rc = write_record(path[i], &lun, first)))
+		if (!rf_pr_is_withdrawn(path[i]) && (rc = write_record(path[i], &lun, &first)))
 			return rc;
 		is_listed |= rf_pr_table_has_path(table, get_number(path[i]));
 	}
-	if (!is_listed)
-		return 0;
-	rc = rf_pr_filter_table(table, stays_in_table, &(struct path_set){path, count}, rest);
-	if (rc < 0 || (rc = rf_pr_multipath_load_table(lun.map, rest)))
-		return rc;
-	rf_pr_multipathd_forget(lun.map, path, count);
-	return 0;
+	return is_listed ? remove_from_map(&(struct path_set){lun.map, path, count}, table) : 0;
 }
 
 /* ---- Restoring ---- */
@@ -299,7 +349,7 @@ static int restore_by_reload(const struct withdrawal *w, const struct restoratio
 	rc = rf_pr_filter_table(w->table, returns_to_table, r, table);
 	if (rc < 0 || (rc = rf_pr_multipath_load_table(r->map, table)))
 		return rc;
-	return rf_pr_multipath_set_queueing(r->map, strstr(r->table, " queue_if_no_path "));
+	return rf_pr_multipath_set_queueing(r->map, w->queues || has_queueing(r->table));
 }
 
 /*
@@ -356,7 +406,7 @@ static int return_to_map(const struct withdrawal *w, const struct lun_identity *
 
 static int restore_path(void *host, const struct rf_pr_blockdev *path)
 {
-	const struct lun_identity lun = identify_lun_of_path(path->map, path);
+	struct lun_identity lun;
 	char name[RF_PR_STATE_NAME_BYTES];
 	struct withdrawal w;
 	int rc;
@@ -366,10 +416,11 @@ static int restore_path(void *host, const struct rf_pr_blockdev *path)
 	rc = read_record(name, &w);
 	if (rc)
 		return rc == -ENOENT ? 0 : rc;
+	lun = identify_lun(path->map, w.wwid);
 	rc = is_present(path);
 	if (rc > 0)
 		rc = return_to_map(&w, &lun);
-	return rc ?: remove_record(path);
+	return rc ?: remove_record(&w, &lun);
 }
 
 /* ---- Claims ---- */
@@ -405,7 +456,7 @@ const struct rf_pr_holds rf_pr_kernel_holds = {.ops = &kernel_ops};
 /* ---- Listing ---- */
 
 struct path_list {
-	dev_t map;
+	const struct lun_identity *lun;
 	struct rf_pr_blockdev *path;
 	int count;
 };
@@ -427,7 +478,7 @@ static int append_present_path(const struct withdrawal *w, void *ctx)
 		return rc;
 	if (list->count == (int)RF_PR_PATHS_MAX)
 		return -E2BIG;
-	found->map = list->map;
+	found->map = list->lun->map;
 	list->path[list->count++] = *found;
 	return 0;
 }
@@ -435,7 +486,7 @@ static int append_present_path(const struct withdrawal *w, void *ctx)
 int rf_pr_find_withdrawn(dev_t device, const char *wwid, struct rf_pr_blockdev *path, int count)
 {
 	const struct lun_identity lun = identify_lun(device, wwid);
-	struct path_list list = {lun.map, path, count};
+	struct path_list list = {&lun, path, count};
 
 	return visit_records(&lun, append_present_path, &list) ?: list.count;
 }
@@ -450,7 +501,7 @@ static int append_lost_hold(const struct withdrawal *w, void *ctx)
 		return rc < 0 ? rc : 0;
 	rc = find_path_claim(NULL, &w->disk, &key);
 	if (rc <= 0)
-		return rc ?: remove_record(&w->disk);
+		return rc ?: remove_record(w, list->lun);
 	if (list->count < (int)RF_PR_PATHS_MAX)
 		list->path[list->count++] = w->disk;
 	return 0;
@@ -459,7 +510,7 @@ static int append_lost_hold(const struct withdrawal *w, void *ctx)
 int rf_pr_find_lost_holds(dev_t device, const char *wwid, struct rf_pr_blockdev *path)
 {
 	const struct lun_identity lun = identify_lun(device, wwid);
-	struct path_list list = {.path = path};
+	struct path_list list = {&lun, path, 0};
 
 	return visit_records(&lun, append_lost_hold, &list) ?: list.count;
 }

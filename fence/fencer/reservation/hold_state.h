@@ -9,6 +9,8 @@
 #include <sys/types.h>
 
 #define RF_PR_STATE_DIR "/run/ringfence-paths"
+/* Marks a multipath device that queues I/O only because of the path guard. */
+#define RF_PR_QUEUEING_MARKER "queueing"
 #define RF_PR_STATE_NAME_BYTES 96u
 
 static inline void rf_pr_format_state_name(char name[RF_PR_STATE_NAME_BYTES], const char *kind,

@@ -176,10 +176,10 @@ static void update_queueing(struct rf_pr_guard *g)
 		g->is_active && g->fails_fast && rf_fencer_now_ms() < g->queue_until_ms;
 
 	if (is_needed && !rf_pr_multipath_is_queueing(map)) {
-		set_marker("queueing", map, 0, true);
+		set_marker(RF_PR_QUEUEING_MARKER, map, 0, true);
 		g->is_queueing |= !rf_pr_multipath_set_queueing(map, true);
 	} else if (!is_needed && g->is_queueing && !rf_pr_multipath_set_queueing(map, false)) {
-		set_marker("queueing", map, 0, false);
+		set_marker(RF_PR_QUEUEING_MARKER, map, 0, false);
 		g->is_queueing = false;
 	}
 }
@@ -323,7 +323,7 @@ void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_watch *w)
 		p->needs_fail = w->needs_fail[i] && !p->is_admitted;
 	}
 	if (n && !g->count)
-		g->is_queueing |= has_marker("queueing", current->disk.map, 0);
+		g->is_queueing |= has_marker(RF_PR_QUEUEING_MARKER, current->disk.map, 0);
 	memcpy(g->path, current, n * sizeof(*current));
 	g->count = n;
 	g->is_active = w->guards_sessions;
