@@ -19,6 +19,7 @@
 #include "daemon/lib/config/fence_args.h"
 #include "daemon/lib/config/parse.h"
 #include "daemon/lib/format/assert.h"
+#include "daemon/node/fencer_args.h"
 
 void rf_assert_failed(const char *what, const char *file, int line)
 {
@@ -248,6 +249,16 @@ static void accepts_only_five_fences(void **state)
 	assert_string_equal(accepted, "reservation|target|gate|expiry|reservation, gate|");
 }
 
+static const char *join_arguments(const struct rf_fence_args *a, unsigned first)
+{
+	static char text[600];
+
+	*text = 0;
+	for (unsigned i = first; a->argv[i]; i++)
+		snprintf(text + strlen(text), sizeof(text) - strlen(text), " %s", a->argv[i]);
+	return text;
+}
+
 /* Each fence receives its own settings as arguments, and none of another fence. */
 static void builds_arguments_of_each_fence(void **state)
 {
@@ -267,18 +278,48 @@ static void builds_arguments_of_each_fence(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
-		char arguments[400] = "", want[400];
+		char want[400];
 
 		assert_int_equal(parse(rows[i].config), 0);
 		a.count = 0;
 		rf_fence_args_add_driver(&a, &c, &c.volume[0], rf_driver_facts(rows[i].driver),
 					 &area, 3);
-		for (unsigned w = 0; a.argv[w]; w++)
-			snprintf(arguments + strlen(arguments),
-				 sizeof(arguments) - strlen(arguments), " %s", a.argv[w]);
 		snprintf(want, sizeof(want), "%s area=%032d volume=3 node=1", rows[i].arguments,
 			 0);
-		assert_string_equal(arguments, want);
+		assert_string_equal(join_arguments(&a, 0), want);
+	}
+}
+
+#define IDS " area=00000000000000000000000000000000 volume=0 node=1"
+#define RESERVED " device=/a grace-ms=0" IDS
+
+/* The settings are those that release 0.4.0 has hashed, so its leaders survive an upgrade. */
+static void gives_a_reservation_its_gate(void **state)
+{
+	static const struct {
+		const char *config, *arguments, *settings;
+	} rows[] = {
+		{VOLUME "fence=reservation\n",
+		 " reservation" RESERVED " map=/run/ringfence-devices/v",
+		 " reservation" RESERVED},
+		{VOLUME "fence=reservation, gate\ngate-reads=pass\n",
+		 " reservation" RESERVED " name=v reads=pass disk=/q",
+		 " chain driver=reservation" RESERVED
+		 " driver=gate reads=pass name=v device=/a disk=/q" IDS},
+	};
+	static struct area_state area;
+	static struct volume_state volume = {.area_state = &area};
+	static struct daemon d = {.volume_state = &volume};
+	static struct rf_fence_args a;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		assert_int_equal(parse(rows[i].config), 0);
+		d.config = c;
+		rf_fencer_build_args(&a, &d, 0, true);
+		assert_string_equal(join_arguments(&a, 1), rows[i].arguments);
+		rf_fencer_list_settings(&a, &d, 0);
+		assert_string_equal(join_arguments(&a, 0), rows[i].settings);
 	}
 }
 
@@ -680,6 +721,7 @@ int main(void)
 		cmocka_unit_test(fences_in_order),
 		cmocka_unit_test(accepts_only_five_fences),
 		cmocka_unit_test(builds_arguments_of_each_fence),
+		cmocka_unit_test(gives_a_reservation_its_gate),
 		cmocka_unit_test(logs_warnings),
 		cmocka_unit_test(names_each_error),
 		cmocka_unit_test(rejects_binary_input),
