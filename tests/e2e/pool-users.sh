@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Checks that the test before a join finds each kind of writer of a LUN (rule PR_POOL_USERS), and
+# Checks that the test before a join finds each kind of writer of a LUN (rule PR_DRAIN), and
 # accepts a reader. tests/vm/guest/pool-array.sh covers multipath devices and their paths.
 . "$(dirname "$0")/../lib/lab.sh"
 

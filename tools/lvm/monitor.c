@@ -76,7 +76,7 @@ static bool run_command(unsigned seconds, const char *const *argv)
 
 /*
  * Removes a device. If it is open, the kernel marks it for removal, which keeps this host out
- * of the pool until it is closed (rule PR_POOL_USERS). Its table is then replaced with the
+ * of the pool until it is closed (rule PR_DRAIN). Its table is then replaced with the
  * error target, which waits for the writes in flight.
  */
 static bool disconnect_device(const struct lvm_device *device, bool can_write)

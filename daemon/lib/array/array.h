@@ -170,7 +170,7 @@ static inline bool rf_array_trusts_abort(const struct rf_array *array)
 	return array->drain == RF_ARRAY_DRAIN_ABORT || array->target.has_complete_abort;
 }
 
-/* Returns true if an eviction from a pool tries PREEMPT AND ABORT (rule PR_POOL_PLAIN). */
+/* Returns true if an eviction from a pool tries PREEMPT AND ABORT (rule PR_RESET). */
 static inline bool rf_array_evicts_by_abort(const struct rf_array *array)
 {
 	if (array->drain == RF_ARRAY_DRAIN_RESET && !array->is_nvme)
@@ -193,7 +193,7 @@ static inline unsigned rf_array_get_write_limit_kb(const struct rf_array *array)
 }
 
 /*
- * Returns true if an eviction from a pool sends a logical unit reset (rule PR_POOL_RESET). The
+ * Returns true if an eviction from a pool sends a logical unit reset (rule PR_RESET). The
  * setting overrides the doubt about a virtual adapter, but not the size limit of iSCSI.
  */
 static inline bool rf_array_evicts_by_reset(const struct rf_array *array)

@@ -161,7 +161,7 @@ void rf_pr_mark_abort(int fd, bool is_pending)
 	 * This file lock shows a restarted fencer that a PREEMPT AND ABORT is pending. A
 	 * failure to set the lock is harmless. The restarted fencer also waits for the command
 	 * because this host's reservation key is still marked as an unfinished takeover (rule
-	 * PR_OTHER_ABORT).
+	 * PR_PENDING).
 	 */
 	(void)fcntl(fd, F_OFD_SETLK, &lock);
 }

@@ -37,14 +37,13 @@ int rf_pr_set_read_only(const char *device, bool is_read_only);
 bool rf_pr_is_read_only(const char *device);
 
 /*
- * Set or remove a file lock on the path device `fd` to show that a PREEMPT AND ABORT is
- * pending. The lock lasts until the last thread of this process has exited, so it outlives a
- * killed fencer.
+ * Set or remove a file lock on the path device `fd` to show that a PREEMPT AND ABORT or
+ * a REGISTER is pending. The lock lasts until the last thread of this process has exited, so it
+ * outlives a killed fencer.
  */
 void rf_pr_mark_abort(int fd, bool is_pending);
 /*
- * Return true if another open file holds the lock that shows a pending PREEMPT AND ABORT on the
- * device.
+ * Return true if another open file holds the lock that shows such a command on the device.
  */
 bool rf_pr_is_abort_marked(int fd);
 

@@ -135,7 +135,7 @@ static int finish_stacked_device(const struct rf_stack_device *device, void *ctx
 /*
  * Find a logical volume that was deactivated by force and is still open. `lvchange --refresh`
  * would restore its table without taking a lock. Its error table no longer identifies a LUN, so
- * it counts for every pool (rule PR_POOL_USERS). Returns 0 or -errno.
+ * it counts for every pool (rule PR_DRAIN). Returns 0 or -errno.
  */
 static int find_disconnected_lv(struct user_search *search)
 {

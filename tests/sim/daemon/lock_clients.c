@@ -195,7 +195,7 @@ static void advance_program(struct lock_program *p)
 	else if (p->epoch && !p->exit_at && !is_open(&p->request))
 		send_lock_request(p);
 	/*
-	 * The fencer does not register while a program can write (rule PR_POOL_USERS). That is
+	 * The fencer does not register while a program can write (rule PR_DRAIN). That is
 	 * modelled only without a connection, so that it cannot hide an error of the daemon.
 	 */
 	if (p->id && !is_open(&p->session))
