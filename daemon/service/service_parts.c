@@ -16,10 +16,10 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
-#include "daemon/lib/config/fence_args.h"
 #include "service_mount.h"
 #include "service_parts.h"
 
+#define DEVICE_STATE_DIR "/run/ringfence-devices"
 #define STATE_FIELD_BYTES 32u
 
 bool service_address_parse(const char *text, struct service_address *a)
@@ -164,19 +164,19 @@ static const char *find_service_device_fault(const char *volume, unsigned n, con
 	char field[STATE_FIELD_BYTES];
 	struct stat st;
 
-	if (read_state_field(field, RF_DEVICE_STATE_DIR "/%s/%u.missing", volume, n))
+	if (read_state_field(field, DEVICE_STATE_DIR "/%s/%u.missing", volume, n))
 		return NULL;
 	if (stat(path, &st))
 		return errno == ENOENT ? "is missing" : NULL;
 	if (!S_ISBLK(st.st_mode))
 		return "is not a block device";
-	if (read_state_field(field, RF_DEVICE_STATE_DIR "/%s/cut", volume))
+	if (read_state_field(field, DEVICE_STATE_DIR "/%s/cut", volume))
 		return "was cut off";
 	if (read_state_field(field, "/sys/dev/block/%u:%u/size", major(st.st_rdev),
 			     minor(st.st_rdev)) &&
 	    !strcmp(field, "0"))
 		return "is disconnected";
-	if (read_state_field(field, RF_DEVICE_STATE_DIR "/%s/%u.client", volume, n) &&
+	if (read_state_field(field, DEVICE_STATE_DIR "/%s/%u.client", volume, n) &&
 	    kill((pid_t)strtol(field, NULL, 10), 0) && errno == ESRCH)
 		return "has lost its nbdfuse process";
 	return NULL;
@@ -224,7 +224,7 @@ static const char *find_storage_part_fault(const char *volume, const struct serv
 			return NULL;
 		return service_mount_find_fault(mount.number, path, p->is_read_only);
 	}
-	if (read_state_field(field, RF_DEVICE_STATE_DIR "/%s/count", volume))
+	if (read_state_field(field, DEVICE_STATE_DIR "/%s/count", volume))
 		devices = strtoul(field, NULL, 10);
 	for (unsigned n = 1; !fault && n <= devices; n++) {
 		snprintf(path, PATH_MAX, "/dev/ringfence/%s/%u", volume, n);

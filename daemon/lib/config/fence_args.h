@@ -5,9 +5,6 @@
 
 #include "config.h"
 
-/* The script steps/device of a service keeps its state in a subdirectory for each volume. */
-#define RF_DEVICE_STATE_DIR "/run/ringfence-devices"
-
 /*
  * Maximum number of command line arguments of a fencer process. It is an upper bound on the
  * fence settings, fence names, devices and quorum disks, plus the fixed arguments.
