@@ -6,7 +6,7 @@
 lab_use array pool
 
 count_changes() {
-	lab_array count-commands "$1" register change-key unregister reserve preempt abort reset forbidden
+	lab_array count-commands "$1" probe register change-key unregister reserve preempt abort reset forbidden
 }
 
 # leave NODE: stop the daemon, which must send no PERSISTENT RESERVE OUT and no reset.
@@ -52,7 +52,7 @@ expect_removal 2 1
 
 say "Both hosts leave in maintenance mode."
 lab_start_pool 1
-expect_exit 0 tool 1 maintenance --config "$LAB/node1.conf" on
+expect_exit 0 tool 1 maintenance --config "$LAB/node1.conf" on --for 1h --reason test
 for i in 1 2; do
 	must 30 "node $i is in maintenance mode" lab_has_logged $i maintenance
 done

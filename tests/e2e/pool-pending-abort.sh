@@ -38,7 +38,7 @@ lab_expect_fenced 3
 say "The abort lasts longer than a fencer may be silent."
 never $((HANG_LIMIT_S + 2)) "the lock moves while a write of its holder can land" test -e "$LAB/granted"
 expect "the fencer is not replaced" [ "$(lab_list_fencers 1)" = "$fencer" ]
-expect_exit 1 lab_has_logged 1 'not respond'
+expect_exit 1 lab_has_logged 1 'fencer (process is|has) not respond'
 
 lab_array resume-writes data
 expect_exit 0 wait "$waiter"

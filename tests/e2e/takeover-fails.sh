@@ -18,7 +18,7 @@ must 30 "the fault is reported" lab_status_is "$new" \
 	'.volumes[0] | .trouble_cause == "takeover-fails" and .protection_cause == "takeover-fails"'
 tool "$new" status >"$LAB/status"
 expect "the status names the host and the error" grep -q \
-	"takeover from node $old (.*) has been failing for [0-9]* s: .*regist" "$LAB/status"
+	"takeover from node $old (.*) has been failing for [0-9]* s: REGISTER failed" "$LAB/status"
 
 lab_array refuse "$new" data
 must 30 "node $new takes over" lab_is_leader "$new"

@@ -14,26 +14,20 @@ take_lock() {
 	must 20 "node $1 holds the lock" lab_status_is "$1" '.volumes[0].locks == 1'
 }
 
-# return_path NODE: repair the second path, and stop its first REGISTER after the execution.
-return_path() {
-	lab_array trap "$1" after register
-	lab_array repair-path "$1" data
-	must 30 "node $1 registers" lab_array is-trapped "$1"
-}
-
 build_old build/bin/rf-lock-client
 lab_begin_pool 2 --heartbeat 250ms --suspect 2s --isolation 4s --lease 3s --in-flight 3s --slot-timeout 3s
 LAB_ARRAY_PATHS=2
 lab_use_array 1 2
 LAB_PROGRAM[1]=$old_bin/ringfenced
-lab_array break-path 1 data loss 1
 lab_array break-path 2 data loss 1
 lab_start_pool 1 2
 
 say "The new host dies while it registers a path."
 take_lock 2
 lab_expect_writes 2
-return_path 2
+lab_array trap 2 after register
+lab_array repair-path 2 data
+must 30 "node 2 registers" lab_array is-trapped 2
 lab_signal_host KILL 2
 lab_array release-trap 2
 expect_exit 0 tool 1 lock --timeout 90 pool0 disk -- true
@@ -43,7 +37,9 @@ lab_start_pool 2
 
 say "The old host is paused while it changes its key."
 as_old take_lock 1
-return_path 1
+lab_array trap 1 before unregister
+kill -TERM "${LAB_DAEMON[1]}"
+must 30 "node 1 begins to unregister" lab_array is-trapped 1
 lab_signal_host STOP 1
 expect "the old host has announced the change" lab_array has-unsettled-key 1 data
 expect_exit 75 tool 2 lock --timeout 20 pool0 disk -- true

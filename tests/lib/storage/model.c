@@ -73,6 +73,8 @@ const char *lun_name_command(struct scsi_request *q)
 										   : "read";
 	switch (o.action) {
 	case OUT_REGISTER:
+		if (o.key == o.other)
+			return "probe";
 		return !o.other ? "unregister" : o.key ? "change-key" : "register";
 	case OUT_RESERVE:
 		return "reserve";
