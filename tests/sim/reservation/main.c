@@ -11,7 +11,8 @@
  * selects one of these runs.
  *
  * --mutants needs a build with -DRF_MUTANT=rf_mutant and disables each rule of the driver in
- * turn. For each rule, some seed must fail without the rule and pass with it.
+ * turn. For each rule, some seed must show the expected failure without the rule, and pass with
+ * it.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -120,12 +121,27 @@ static void run_job(const struct options *o)
 }
 
 #ifdef RF_MUTANT
+/* Returns words from the violation that a rule prevents. */
+static const char *get_expected_failure(uint32_t mutant)
+{
+	switch (mutant) {
+	case RF_MUTANT_PR_LOST_ABORT:
+		return "in time";
+	case RF_MUTANT_PR_PENDING:
+		return "locks up";
+	case RF_MUTANT_PR_TEST_WRITE:
+		return "I/O error";
+	default:
+		return "stale write";
+	}
+}
+
 /* Returns true if the seed fails with the mutant and passes without it. */
 static bool is_killed_by(uint64_t seed, uint32_t mutant, char how[sizeof(violation)])
 {
 	rf_mutant = mutant;
 	run_schedule(seed);
-	if (!violated)
+	if (!violated || !strstr(violation, get_expected_failure(mutant)))
 		return false;
 	memcpy(how, violation, sizeof(violation));
 	rf_mutant = RF_MUTANT_NONE;
