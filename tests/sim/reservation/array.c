@@ -28,6 +28,12 @@ bool array_has_room(void)
 	return lun.count + 2 * PATHS_MAX <= NEXUS_MAX;
 }
 
+static bool removes_newer_key(const struct pr_command *o)
+{
+	return (o->action == OUT_PREEMPT || o->action == OUT_PREEMPT_ABORT) &&
+	       rf_pr_key_epoch(o->other) > rf_pr_key_epoch(o->key);
+}
+
 void array_execute(unsigned nexus, const struct pr_command *o, struct pr_response *a)
 {
 	const bool is_change = !o->in && o->action < OUT_RESET;
@@ -42,6 +48,8 @@ void array_execute(unsigned nexus, const struct pr_command *o, struct pr_respons
 	if (lun.misuse)
 		report_violation("host %u: %s", lun.nexus[nexus].host + 1,
 				 target_describe_misuse(lun.misuse));
+	else if (is_change && !is_pool && removes_newer_key(o))
+		report_violation("host %u preempts a newer key", lun.nexus[nexus].host + 1);
 	else if (is_change && o->action == OUT_CLEAR)
 		report_violation("host %u sends CLEAR", lun.nexus[nexus].host + 1);
 	if (is_change && a->status == SAM_GOOD)

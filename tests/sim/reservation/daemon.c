@@ -87,14 +87,15 @@ static void claim(struct campaign *c)
 	send_evict(c);
 }
 
-/* A volume's daemon stops the programs of its last epoch before it campaigns again. */
+/* Without a gate, a daemon stops the programs of its last epoch before it campaigns again. */
 void supersede(struct host *h, const struct host *victim)
 {
 	struct campaign *c = &h->campaign[get_lease(victim)];
 
 	if (h->is_off || h->is_old || h->frozen_until > now || c->phase != IDLE)
 		return;
-	if (is_pool ? h != victim && own_campaign(h)->phase == OPEN : !h->user_epoch)
+	if (is_pool ? h != victim && own_campaign(h)->phase == OPEN
+		    : !h->user_epoch || mix.gate != GATE_NONE)
 		claim(c);
 }
 
@@ -321,6 +322,16 @@ void daemon_kill(struct host *h)
 {
 	for (unsigned i = 0; i < HOSTS_MAX; i++)
 		set_idle(&h->campaign[i]);
+}
+
+void daemon_crash(struct host *h)
+{
+	if (mix.gate == GATE_NONE || h->is_off)
+		return;
+	trace("host %u: its daemon crashes", h->number + 1);
+	daemon_kill(h);
+	fencer_restart(h, 0);
+	schedule_event(draw_time(SECOND, 10 * SECOND), stop_programs, h, h->user_epoch);
 }
 
 void daemon_start(struct host *h)

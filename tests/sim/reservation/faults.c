@@ -29,6 +29,35 @@ static void draw_array(void)
 	mix.one_at_a_time = !a->nvme && one_in(32);
 }
 
+/* Paths often return without a key, and their hosts are interrupted while they register. */
+static void focus_on_paths(void)
+{
+	mix.array =
+		(struct target_traits){.is_lio = one_in(2), .aptpl = true, .full_status = true};
+	mix.forgets_sessions = mix.trusts_abort = !mix.array.is_lio;
+	mix.shares_group = one_in(2);
+	mix.one_at_a_time = false;
+	mix.stall_us = one_in(4) ? 2 * SECOND : 0;
+	mix.grace_ms = (uint32_t)draw_time(50, 1000);
+	mix.lease_us = 8 * SECOND;
+	mix.command_fault_ppm = one_in(2) ? 0 : 5000;
+	mix.interruption_ppm = (uint32_t)draw_time(50000, 400000);
+	mix.claim_us = 20 * SECOND;
+	mix.fault_us = draw_time(2 * SECOND, 8 * SECOND);
+	mix.read_us = draw_time(MS, 200 * MS);
+}
+
+/* Aborts wait for stalled writes, and are interrupted and repeated meanwhile. */
+static void focus_on_aborts(void)
+{
+	mix.array.abort = ABORT_GOOD;
+	mix.array.aborts_locally = false;
+	mix.trusts_abort = !mix.array.is_lio;
+	mix.stall_us = 10 * SECOND;
+	mix.grace_ms = (uint32_t)draw_time(50, 200);
+	mix.interruption_ppm = (uint32_t)draw_time(50000, 400000);
+}
+
 void fault_mix_draw(void)
 {
 	mix = (struct fault_mix){0};
@@ -39,8 +68,6 @@ void fault_mix_draw(void)
 	mix.gate = is_pool ? GATE_NONE : (enum gate_type)rng_below(&sim_rng, 3);
 	mix.grace_ms = (uint32_t)draw_time(50, mix.stall_us ? 500 : 2000);
 	mix.check_ms = (uint32_t)draw_time(400, 2000);
-	/* The abort limit covers a command that arrives late, and a write that stalls. */
-	mix.abort_ms = mix.grace_ms + 200 + (uint32_t)(mix.stall_us / MS);
 	mix.lease_us = draw_time(2 * SECOND, 8 * SECOND);
 	mix.depth = one_in(2) ? 1 : 8;
 	mix.short_writes = one_in(3);
@@ -51,6 +78,13 @@ void fault_mix_draw(void)
 	mix.write_us = draw_time(20 * MS, 400 * MS);
 	mix.read_us = draw_time(MS, 2 * SECOND);
 	mix.other_luns_us = one_in(4) ? 2 * mix.grace_ms * MS : 0;
+	mix.focus = (enum focus)(rng_below(&sim_rng, 5) % 3);
+	if (mix.focus == FOCUS_PATHS)
+		focus_on_paths();
+	else if (mix.focus == FOCUS_ABORTS)
+		focus_on_aborts();
+	/* The abort limit covers a command that arrives late, and a write that stalls. */
+	mix.abort_ms = mix.grace_ms + 200 + (uint32_t)(mix.stall_us / MS);
 	mix.end_us = 15 * SECOND + 2 * mix.abort_ms * MS;
 }
 
@@ -60,10 +94,11 @@ void fault_mix_describe(void)
 	static const char *const gates[] = {"none", "map", "deadline"};
 	const struct target_traits *a = &mix.array;
 
-	printf("hosts=%u paths=%u array=%s gate=%s abort=%s local_abort=%d trusts_abort=%d "
+	printf("hosts=%u focus=%d paths=%u array=%s gate=%s abort=%s local_abort=%d "
+	       "trusts_abort=%d "
 	       "reset=%d aptpl=%d forgets=%d shares_group=%d one_at_a_time=%d grace_ms=%u "
 	       "abort_ms=%u check_ms=%u stall_ms=%u fault_ppm=%u other_luns=%d\n",
-	       mix.hosts, mix.paths,
+	       mix.hosts, mix.focus, mix.paths,
 	       a->nvme     ? "nvme"
 	       : a->is_lio ? "lio"
 			   : "scsi",
@@ -76,6 +111,15 @@ void fault_mix_describe(void)
 static struct host *any_host(void)
 {
 	return &hosts[rng_below(&sim_rng, mix.hosts)];
+}
+
+static struct host *any_writer(void)
+{
+	struct host *h = any_host();
+
+	for (unsigned n = 0; n < 4 && !h->user_epoch; n++)
+		h = any_host();
+	return h;
 }
 
 /* Claims are sometimes decided in quick succession, while the first takeover is running. */
@@ -146,6 +190,9 @@ static void inject_fault(struct host *h)
 		trace("host %u: cannot read the quorum disks", h->number + 1);
 		h->unreadable_until = now + draw_time(100 * MS, 8 * SECOND);
 		return;
+	case 10:
+		daemon_crash(h);
+		return;
 	default:
 		inject_path_fault(h);
 	}
@@ -156,7 +203,10 @@ static void on_fault_timer(void *who, uint64_t arg)
 	(void)who, (void)arg;
 	if (faults_have_ended)
 		return;
-	inject_fault(any_host());
+	if (mix.focus == FOCUS_PATHS && !one_in(4))
+		inject_path_fault(any_writer());
+	else
+		inject_fault(any_host());
 	schedule_event(draw_time(mix.fault_us / 32, mix.fault_us), on_fault_timer, NULL, 0);
 }
 

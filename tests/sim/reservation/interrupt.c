@@ -5,8 +5,8 @@
  */
 #include "world.h"
 
-/* Commands that change nothing are interrupted this many times less often. */
-#define READ_DIVISOR 16u
+/* A command is interrupted this many times less often if it only reads or is out of focus. */
+#define RARE_DIVISOR 32u
 
 struct sweep sweep;
 
@@ -66,7 +66,7 @@ void power_off(void *host, uint64_t us)
 			       power_on, h, 0);
 }
 
-static void on_rival_claim(void *victim, uint64_t distance)
+void on_rival_claim(void *victim, uint64_t distance)
 {
 	const struct host *h = victim;
 
@@ -86,8 +86,8 @@ static void interrupt(struct host *h, enum interruption kind)
 	if (one_in(2))
 		schedule_event(pause + draw_time(10, 20 * MS), reload_map, h, 0);
 	/* The daemon does not notice the new epoch as soon as the host resumes. */
-	if (one_in(2))
-		h->unreadable_until = now + pause + draw_time(10 * MS, 2 * SECOND);
+	if (!one_in(4))
+		h->unreadable_until = now + pause + draw_time(200 * MS, 4 * SECOND);
 	if (kind == KILL_HOST)
 		schedule_event(0, power_off, h, pause);
 	else if (kind == KILL_FENCER)
@@ -100,6 +100,14 @@ static void interrupt(struct host *h, enum interruption kind)
 		h->dies_in = 1 + (unsigned)rng_below(&sim_rng, 3);
 }
 
+static uint32_t get_interruption_ppm(const struct host *h, bool changes_state)
+{
+	const bool is_off_focus = mix.focus == FOCUS_PATHS && !h->user_epoch;
+
+	return mix.interruption_ppm / (changes_state ? 1 : RARE_DIVISOR) /
+	       (is_off_focus ? RARE_DIVISOR : 1);
+}
+
 void pass_boundary(bool changes_state)
 {
 	struct host *h = running->host;
@@ -110,7 +118,7 @@ void pass_boundary(bool changes_state)
 		return;
 	else if (++sweep.points == sweep.point)
 		interrupt(h, sweep.kind);
-	else if (rng_ppm(&sim_rng, mix.interruption_ppm / (changes_state ? 1 : READ_DIVISOR)))
+	else if (rng_ppm(&sim_rng, get_interruption_ppm(h, changes_state)))
 		interrupt(h, (enum interruption)rng_below(&sim_rng, INTERRUPTIONS));
 	else
 		return;

@@ -125,6 +125,8 @@ static void run_job(const struct options *o)
 static const char *get_expected_failure(uint32_t mutant)
 {
 	switch (mutant) {
+	case RF_MUTANT_PR_KEY:
+		return "preempts a newer key";
 	case RF_MUTANT_PR_LOST_ABORT:
 		return "in time";
 	case RF_MUTANT_PR_PENDING:

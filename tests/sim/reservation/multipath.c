@@ -262,6 +262,7 @@ static int withdraw_disks(void *host, const struct rf_pr_blockdev *const disk[],
 		struct path *p = find_disk(disk[i]);
 
 		if (p) {
+			p->host->fails_without_path &= !p->is_in_map;
 			p->is_withdrawn = true;
 			p->is_in_map = false;
 		}

@@ -185,6 +185,7 @@ void check_pool(void)
 	}
 	if (survivor->user_epoch != epoch)
 		report_violation("host 2 has lost its lease without an eviction");
+	check_flushes(survivor);
 	if (one_in(8))
 		leave_one_by_one();
 	if (one_in(8) && !violated)

@@ -34,9 +34,17 @@ bool uses_all_paths(struct host *h)
 {
 	for_each_path (p, h)
 		if (!carries_data(p) || p->cut || p->is_withdrawn || p->lost_diskseq ||
-		    !target_lets_write(&lun, p->nexus) || !(p->sends_flushes || mix.array.nvme))
+		    !target_lets_write(&lun, p->nexus))
 			return false;
 	return is_active(h) && !h->is_read_only;
+}
+
+void check_flushes(struct host *h)
+{
+	for_each_path (p, h)
+		if (!p->sends_flushes && !mix.array.nvme)
+			report_violation("a path of host %u carries data without flushes",
+					 h->number + 1);
 }
 
 bool can_lose_frames(void)

@@ -98,6 +98,8 @@ static void inject_command_fault(struct attempt *a)
 
 	if (disturbed_until < now + gives_up + mix.grace_ms * MS)
 		disturbed_until = now + gives_up + mix.grace_ms * MS;
+	if (mix.focus == FOCUS_PATHS && one_in(2))
+		schedule_event(rng_below(&sim_rng, gives_up), on_rival_claim, running->host, 1);
 	a->in_transit = !one_in(3);
 	if (a->in_transit)
 		schedule_event(one_in(2) ? rng_below(&sim_rng, gives_up)
@@ -137,6 +139,13 @@ void scsi_drop_orphans(const struct host *h)
 			a->host = NULL;
 }
 
+static uint32_t get_fault_ppm(const struct pr_command *o)
+{
+	const bool creates_key = !o->in && o->action == OUT_REGISTER && !o->key;
+
+	return mix.command_fault_ppm * (mix.focus == FOCUS_PATHS && creates_key ? 50 : 1);
+}
+
 static void send_attempt(struct path *p, struct attempt *a)
 {
 	const struct pr_command *o = &a->command;
@@ -147,7 +156,7 @@ static void send_attempt(struct path *p, struct attempt *a)
 		if (a->in_transit)
 			schedule_event(MS, on_command_arrival, a, false);
 		schedule_event(o->timeout_us, on_attempt_ended, a, DID_TIME_OUT);
-	} else if (rng_ppm(&sim_rng, mix.command_fault_ppm)) {
+	} else if (rng_ppm(&sim_rng, get_fault_ppm(o))) {
 		inject_command_fault(a);
 	} else {
 		a->in_transit = true;

@@ -183,6 +183,7 @@ void check_volume(void)
 		scenarios[i]();
 		await(is_only_writer, leader, get_recovery_limit(), "become the only writer");
 	}
+	check_flushes(leader);
 	if (one_in(4) && !violated)
 		check_old_host_of_volume(leader, pick_follower());
 }

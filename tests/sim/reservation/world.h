@@ -83,7 +83,11 @@ static inline uint64_t draw_time(uint64_t low, uint64_t high)
 
 enum gate_type { GATE_NONE, GATE_MAP, GATE_DEADLINE };
 
+/* A run can concentrate its faults, so that they coincide more often. */
+enum focus { FOCUS_NONE, FOCUS_PATHS, FOCUS_ABORTS };
+
 struct fault_mix {
+	enum focus focus;
 	unsigned hosts, paths;
 	struct target_traits array;
 	/* The kernel returns the raw status of an NVMe command, as Linux 6.1 does. */
@@ -140,6 +144,8 @@ extern struct sweep {
 } sweep;
 /* A fiber calls this before and after each command, and each operation on a hold. */
 void pass_boundary(bool changes_state);
+/* Lets the host that is `distance` places after `victim` claim the lease of `victim`. */
+void on_rival_claim(void *victim, uint64_t distance);
 void pause_host(struct host *h, uint64_t us);
 void pause_fencer(struct host *h, uint64_t us);
 /* Cuts the power of a host, which boots after `us`, or as soon as its writes have ended. */
@@ -328,6 +334,8 @@ static inline struct campaign *own_campaign(struct host *h)
 void daemons_begin(void);
 void daemon_start(struct host *h);
 void daemon_kill(struct host *h);
+/* Replaces the daemon and the fencer of a volume, which leave its gate open. */
+void daemon_crash(struct host *h);
 /* Makes `h` claim the lease under which `victim` writes, if the daemon would do that. */
 void supersede(struct host *h, const struct host *victim);
 void end_lease(struct host *h);
@@ -365,6 +373,7 @@ void await(bool (*is_done)(struct host *), struct host *h, uint64_t us, const ch
 uint64_t get_recovery_limit(void);
 /* Returns true if the host is active, and all its paths carry data and are admitted. */
 bool uses_all_paths(struct host *h);
+void check_flushes(struct host *h);
 bool can_lose_frames(void);
 bool is_abort_trusted(void);
 void check_idle_array(void);
