@@ -254,7 +254,8 @@ static void on_fencer_exit(void *owner, uint32_t volume)
 	struct daemon *d = owner;
 	struct volume_state *m = &d->volume_state[volume];
 
-	if (rf_fencers_handle_exit(d, volume))
+	/* A fencer that fails to start reports the cause before it exits. */
+	if (rf_fencers_handle_exit(d, volume) && !(m->fence_unavailable && *m->fence_error))
 		snprintf(m->fence_error, sizeof(m->fence_error), "the fencer process exited");
 	m->fence_advice = "The daemon restarts the fencer automatically.";
 	/*
