@@ -634,6 +634,7 @@ struct rf_core_volume {
 	bool is_leader_open;
 	/* All epochs below this one are known to be fenced (rule LOCK_FENCED). */
 	uint64_t fenced_below;
+	bool is_removing_key; /* This node is applying rule EVICT_LEFT to the lease. */
 	/* While the leader stops its programs, why it gives the volume up; otherwise 0. */
 	uint32_t stop_cause;
 	/* While the leadership is ending, the ID of the handover target; 0 = none. */

@@ -177,6 +177,15 @@ static bool has_removable_key(const struct rf_core *c, const struct volume *v)
 	       v->evidence.drained.epoch == v->claim.epoch;
 }
 
+bool rf_eviction_removes_key(const struct rf_core *c, const struct volume *v)
+{
+	const uint64_t key_epoch = v->eviction.key_epoch;
+
+	return v->role == RF_ROLE_EXCLUDING && key_epoch &&
+	       key_epoch + 1 == v->leadership.epoch && v->evidence.drained.epoch == key_epoch &&
+	       !is_requested_by_admin(c, v);
+}
+
 bool rf_eviction_is_forced(const struct rf_core *c, const struct volume *v)
 {
 	if (has_removable_key(c, v))
@@ -238,11 +247,6 @@ bool rf_eviction_awaits_fence(const struct volume *v)
 
 void rf_eviction_on_excluded(struct rf_core *c, struct volume *v)
 {
-	const bool has_left = v->eviction.key_epoch + 1 == v->leadership.epoch &&
-			      v->eviction.key_epoch &&
-			      v->evidence.drained.epoch >= v->eviction.key_epoch &&
-			      !is_requested_by_admin(c, v);
-
 	rf_assert(v->is_foreign_lease && v->role == RF_ROLE_EXCLUDING);
 	if (RF_RULE(EVICT_PROOF, rf_eviction_awaits_fence(v)))
 		return;
@@ -250,7 +254,9 @@ void rf_eviction_on_excluded(struct rf_core *c, struct volume *v)
 	rf_ballot_declare_open(v, v->ballot.record.fence);
 	rf_ballot_update(c, v);
 	rf_push(c, v, OP_BALLOT);
-	rf_emit_decision(c, v, has_left ? RF_DECISION_KEY_REMOVED : RF_DECISION_HOST_EVICTED,
+	rf_emit_decision(c, v,
+			 rf_eviction_removes_key(c, v) ? RF_DECISION_KEY_REMOVED
+						       : RF_DECISION_HOST_EVICTED,
 			 rf_host_of_lease(v->number), v->leadership.epoch,
 			 v->exclusion.excluded_by, c->now - v->campaign.began_ns);
 	rf_leadership_lose(c, v, RF_CAUSE_RESIGNED, 0);

@@ -53,6 +53,8 @@ void rf_eviction_set_needed(struct volume *v, bool is_needed);
 void rf_eviction_force(struct rf_core *c, uint32_t node);
 /* Record that the array lists a key of `node`, and remove it if that host has left. */
 void rf_eviction_remove_key(struct rf_core *c, uint32_t node);
+/* Return true if the running eviction only removes such a key, and frees no lock. */
+bool rf_eviction_removes_key(const struct rf_core *c, const struct volume *v);
 /* Return true if the eviction needs no suspicion, no prevotes and no end of a maintenance. */
 bool rf_eviction_is_forced(const struct rf_core *c, const struct volume *v);
 /* Return true if this node may campaign for the lease once its host is suspected. */

@@ -396,7 +396,8 @@ void rf_exclusion_on_evicted(struct rf_core *c, struct volume *v, uint32_t resul
 	x->has_failed = true;
 	x->errors += error != ETIMEDOUT;
 	v->exclusion.evict_retry_ns = c->now + c->hb_ns;
-	rf_emit_own_decision(c, v, RF_DECISION_EVICT_FAILED, result, 0);
+	if (!rf_eviction_removes_key(c, v))
+		rf_emit_own_decision(c, v, RF_DECISION_EVICT_FAILED, result, 0);
 	/*
 	 * The storage did not fence the old leader. Handle two possible causes:
 	 * - Another node has a newer epoch. Read the quorum disks to find out.

@@ -101,10 +101,15 @@ void rf_takeover_on_reply(struct volume_state *m, const struct rf_fence_reply *r
 	/* An eviction ends with its EVICT, and a takeover with the GRANT that follows. */
 	uint32_t last_verb = m->own_lease ? RF_FENCE_EVICT : RF_FENCE_GRANT;
 	struct failed_takeover *f = get_series(m);
+	struct rf_core_volume v;
 
 	/* On the own lease of a pool, EVICT registers this host (rule HOST_REGISTER). */
 	if ((r->verb != RF_FENCE_EVICT && r->verb != last_verb) ||
 	    (rf_is_pool(m->area_state) && !m->own_lease))
+		return;
+	/* A key that stays blocks no lock, and has the fault `leftover-key`. */
+	rf_core_volume(rf_node_core(m->area_state->node), m->number, &v);
+	if (v.is_removing_key)
 		return;
 	if (has_series_ended(m) || (r->result == RF_FENCE_OK && r->verb == last_verb))
 		*f = (struct failed_takeover){.since_ns = rf_loop_clock_ns()};

@@ -52,12 +52,6 @@ struct rf_driver {
 	 * This optional callback runs after each call of `get_caps` and must not block.
 	 */
 	uint64_t (*get_identity)(void *state);
-	/*
-	 * Start a request on one device without waiting for it to complete, so that a volume's
-	 * devices work in parallel. This callback is optional. `serve` is called afterwards and
-	 * must work whether or not the request was started here. Returns false on failure.
-	 */
-	bool (*prepare)(void *state, const struct rf_fence_request *request);
 	/* True if callbacks for different devices of a volume may run at the same time. */
 	bool is_concurrent;
 	/*

@@ -4,7 +4,6 @@
  * them. See multi_device.h.
  */
 #include <errno.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,7 +49,6 @@ struct device_pass {
 	struct multi_device *all;
 	const struct rf_fence_request *request;
 	const struct epoll_event *ready;
-	atomic_bool has_failed;
 };
 
 static bool is_device_param(const char *param)
@@ -207,14 +205,6 @@ void rf_multi_device_maintain(void *state)
 
 	for (unsigned i = 0; i < all->count; i++)
 		all->driver->maintain(all->device[i].state);
-}
-
-void rf_multi_device_expect(void *state, const struct rf_fence_request *request)
-{
-	struct multi_device *all = state;
-
-	for (unsigned i = 0; i < all->count; i++)
-		all->driver->expect(all->device[i].state, request);
 }
 
 void rf_multi_device_confirm(void *state, const struct rf_fence_request *request)
@@ -392,17 +382,6 @@ static void grant_all_devices(struct device_pass *pass, struct rf_fence_reply *r
 		serve_device(&(struct device_pass){.all = all, .request = &revoke_request}, i);
 }
 
-static bool prepare_device(void *arg, unsigned i)
-{
-	struct device_pass *pass = arg;
-	const struct multi_device *all = pass->all;
-
-	if (!all->driver->prepare(all->device[i].state, pass->request) &&
-	    get_device_presence(all, i) == RF_DEVICE_PRESENT)
-		pass->has_failed = true;
-	return !pass->has_failed;
-}
-
 /* With missing-devices=, an epoch may have been opened before it had fenced every device. */
 static struct rf_fence_request limit_evidence(const struct multi_device *all,
 					      const struct rf_fence_request *request)
@@ -412,16 +391,6 @@ static struct rf_fence_request limit_evidence(const struct multi_device *all,
 	if (request->verb == RF_FENCE_EVICT && all->missing_max)
 		limited.evidence &= ~(uint64_t)RF_FENCE_FOLLOWS;
 	return limited;
-}
-
-bool rf_multi_device_prepare(void *state, const struct rf_fence_request *request)
-{
-	const struct rf_fence_request limited = limit_evidence(state, request);
-	struct device_pass pass = {.all = state, .request = &limited};
-
-	if (pass.all->driver->prepare)
-		visit_devices(&pass, prepare_device);
-	return !pass.has_failed;
 }
 
 static void report_present_devices(const struct multi_device *all, struct rf_fence_reply *reply)
@@ -488,8 +457,6 @@ void rf_multi_device_serve(void *state, const struct rf_fence_request *request,
 		report_present_devices(all, reply);
 	if (request->verb == RF_FENCE_REVOKE || is_new_epoch)
 		set_granted_epoch(all, 0);
-	if (all->count > 1)
-		rf_multi_device_prepare(all, request);
 	visit_devices(&pass, serve_device);
 	merge_device_replies(all, request->verb, reply);
 	if (request->verb == RF_FENCE_GRANT && reply->result == RF_FENCE_OK)

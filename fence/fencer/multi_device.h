@@ -31,12 +31,10 @@ int rf_multi_device_start(const struct rf_driver *driver, void **state, char *co
 void rf_multi_device_begin(void *state);
 void rf_multi_device_maintain(void *state);
 uint32_t rf_multi_device_get_caps(void *state, char *text, size_t bytes);
-bool rf_multi_device_prepare(void *state, const struct rf_fence_request *request);
 void rf_multi_device_serve(void *state, const struct rf_fence_request *request,
 			   struct rf_fence_reply *reply);
 int rf_multi_device_event_fd(void *state);
 bool rf_multi_device_read_event(void *state, struct rf_fence_reply *reply);
-void rf_multi_device_expect(void *state, const struct rf_fence_request *request);
 void rf_multi_device_confirm(void *state, const struct rf_fence_request *request);
 void rf_multi_device_stop(void *state);
 

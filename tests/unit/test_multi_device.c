@@ -61,15 +61,6 @@ static void serve(void *state, const struct rf_fence_request *q, struct rf_fence
 		reply->epoch = f->epoch;
 }
 
-static bool prepare(void *state, const struct rf_fence_request *q)
-{
-	const struct fake *f = state;
-
-	(void)q;
-	sprintf(asked + strlen(asked), "p%d", (int)(f - fake) + 1);
-	return f->result == RF_FENCE_OK;
-}
-
 static int event_fd(void *state)
 {
 	return ((struct fake *)state)->fd;
@@ -103,7 +94,6 @@ static int up(void **state)
 
 	(void)state;
 	one.can = rf_can_reservation;
-	one.prepare = NULL;
 	return rf_multi_device_start(&one, &all, params, err, sizeof(err));
 }
 
@@ -172,17 +162,6 @@ static void worst_result_is_reported(void **state)
 	assert_string_equal(asked, "E1E2");
 }
 
-static void all_requests_start_before_waiting(void **state)
-{
-	(void)state;
-	one.prepare = prepare;
-	ask(RF_FENCE_EVICT);
-	assert_string_equal(asked, "p1p2p3E1E2E3");
-	fake[0].result = RF_FENCE_STALE;
-	ask(RF_FENCE_EVICT);
-	assert_string_equal(asked, "p1E1");
-}
-
 static void capabilities_and_events_are_merged(void **state)
 {
 	struct rf_fence_reply r = {0};
@@ -234,7 +213,6 @@ static int start_with_missing_device(void **state)
 
 	(void)state;
 	one.can = rf_can_reservation;
-	one.prepare = prepare;
 	one.get_presence = get_presence;
 	one.defer = defer;
 	assert_int_equal(rf_multi_device_start(&one, &all, params, err, sizeof(err)), 0);
@@ -383,7 +361,6 @@ int main(void)
 		cmocka_unit_test_setup_teardown(proof_needs_all_devices, up, down),
 		cmocka_unit_test_setup_teardown(gates_open_all_or_none, up, down),
 		cmocka_unit_test_setup_teardown(worst_result_is_reported, up, down),
-		cmocka_unit_test_setup_teardown(all_requests_start_before_waiting, up, down),
 		cmocka_unit_test_setup_teardown(capabilities_and_events_are_merged, up, down),
 		cmocka_unit_test_setup_teardown(status_has_the_lowest_epoch, up, down),
 		cmocka_unit_test_setup_teardown(only_unreachable_devices_are_tolerated,
