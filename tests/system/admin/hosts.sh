@@ -56,8 +56,8 @@ install_ssh() {
 # Only the units have /usr/local/sbin before /usr/bin in their PATH.
 replace_maps() {
 	install -D /dev/stdin "$MACHINE/usr/local/sbin/ringfence" <<-'END'
-		#!/bin/sh
-		[ "$1 $2" = "--sys map" ] || exec /usr/bin/ringfence "$@"
+		#!/bin/bash
+		[ "$1 $2" = "--sys map" ] || exec -a ringfence /usr/bin/ringfence "$@"
 		case $3 in
 		create) mkdir -p /dev/mapper && ln -s /dev/data-map "/dev/mapper/$4" ;;
 		remove) rm -f "/dev/mapper/$4" ;;
