@@ -192,6 +192,7 @@ static enum rf_pr_progress register_host(struct rf_pr *p, struct rf_pr_exclusion
 	}
 	if (rf_pr_awaits_other_abort(p, e, a))
 		return RF_PR_RETRY;
+	rf_pr_open_paths(p);
 	if (!rf_pr_close_host(p, true, a))
 		return RF_PR_FINISHED;
 	rf_pr_release_all_paths(p);

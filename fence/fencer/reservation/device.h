@@ -62,6 +62,40 @@ struct rf_pr_dev_path {
 	uint8_t data[RF_PR_DATA_BYTES];
 };
 
+struct rf_pr_dev {
+	const char *name;
+	dev_t number; /* The device that `name` referred to at the last listing. */
+	bool (*has_urgent_request)(void);
+	struct rf_pr_dev_path *path[RF_PR_PATHS_MAX];
+	unsigned path_count;
+	/*
+	 * `probe` tests whether the device's I/O queues are moving. It is NULL until first
+	 * needed.
+	 */
+	struct rf_pr_queue_probe *probe;
+	/* `sent` counts the commands that may have changed a key or the reservation. */
+	unsigned sent;
+	uint64_t new_path_until_ms;
+	bool waits_for_each_path;
+	struct rf_array array;
+	uint64_t described_ms;     /* The time at which `array` was read, or 0. */
+	struct rf_pr_guard *guard; /* NULL unless rf_pr_dev_guard_paths() has needed it. */
+	dev_t map;                 /* The last known multipath device, or 0. */
+	struct rf_pr_hold_worker *holds; /* NULL until a hold begins or ends. */
+	bool loses_keys;                 /* See rf_pr_dev_loses_keys(). */
+};
+
+/* Return the listed path with this ID, or NULL. */
+struct rf_pr_dev_path *rf_pr_dev_find_path(const struct rf_pr_dev *d, uint64_t id);
+void rf_pr_dev_free_path(void *arg);
+bool rf_pr_dev_is_path_idle(const struct rf_pr_dev_path *p);
+/* These three functions implement the operations of struct rf_pr_ops with the same names. */
+enum rf_pr_status rf_pr_dev_run_command(void *dev, uint64_t id, enum rf_pr_verb verb,
+					uint64_t own, uint64_t other);
+enum rf_pr_status rf_pr_dev_read_state(void *dev, uint64_t id, struct rf_pr_state *state,
+				       unsigned *commands);
+enum rf_pr_status rf_pr_dev_read_caps(void *dev, uint64_t id, struct rf_pr_caps *caps);
+
 /*
  * Record that the array cannot keep registrations through a power loss. Log this once for each
  * path.

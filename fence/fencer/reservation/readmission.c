@@ -121,13 +121,15 @@ void rf_pr_open_paths(struct rf_pr *p)
 
 	for (unsigned i = 0; i < p->path_count; i++) {
 		const struct rf_pr_path *w = &p->path[i];
+		bool may_open = p->key && w->condition.is_deleted ? is_group_confirmed(p, i)
+								  : is_ready(p, i);
 
-		if (p->key && w->condition.is_deleted ? !is_group_confirmed(p, i)
-						      : !is_ready(p, i))
-			continue;
-		if (w->condition.is_withdrawn)
+		if (may_open && w->condition.is_withdrawn)
 			id[count++] = w->id;
-		else if (w->condition.is_failed && !w->condition.is_offline)
+		/* After its epoch, the host needs the path to drain. Only a hold gives safety.
+		 */
+		else if ((may_open || (!p->key && p->has_ended)) && w->condition.is_failed &&
+			 !w->condition.is_offline && !w->condition.is_withdrawn)
 			p->ops->admit_path(p->dev, w->id);
 	}
 	if (count)

@@ -13,7 +13,7 @@ RF_RESERVE_WRAPS := calloc clock_gettime close epoll_create1 epoll_ctl free fsta
 $(eval $(call rf_program,rf-sim-reservation,\
 	$(call rf_sources,tests/sim/reservation tests/sim/reservation/array) \
 	$(addprefix fence/fencer/,driver.c multi_device.c params.c) daemon/lib/cache/page_cache.c \
-	$(addprefix fence/fencer/reservation/,admission.c commands.c device.c drain.c driver.c \
+	$(addprefix fence/fencer/reservation/,admission.c commands.c device.c device_jobs.c drain.c driver.c \
 		exclusion.c gate.c hold.c hold_worker.c keys.c lease.c nvme.c parse.c queue_probe.c readmission.c \
 		scsi.c write_commands.c) \
 	daemon/lib/format/fence_caps.c $(call rf_sources,daemon/lib/array) \
