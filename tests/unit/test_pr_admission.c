@@ -157,8 +157,13 @@ static void offline_path_of_a_shared_registration_prevents_it(void **state)
 	t.condition[8].nexus = t.condition[9].nexus;
 	t.condition[8].is_offline = true;
 	reconnect(9);
-	assert_held(false, true);
+	assert_held(false, false);
 	assert_int_equal(t.key[9], 0);
+	for (unsigned i = 0; !check_reservation(&c); i++, t.now_ms += 1000) {
+		assert_true(i < 70);
+		confirm_epoch(&c);
+	}
+	assert_non_null(strstr(c.a.text, "for a minute"));
 }
 
 static void loss_of_all_sessions_costs_no_epoch(void **state)

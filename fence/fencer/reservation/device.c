@@ -395,7 +395,8 @@ static void dev_fail_queued_io(void *dev)
 
 		if (!c->is_withdrawn && !c->is_offline && !c->is_failed)
 			return;
-		has_withdrawn |= c->is_withdrawn && !c->is_deleted;
+		/* The path may have returned since it was listed. */
+		has_withdrawn |= !c->is_deleted && rf_pr_is_withdrawn(&d->path[i]->blockdev);
 	}
 	if (has_withdrawn)
 		rf_pr_multipath_set_queueing(d->map, false);

@@ -263,6 +263,18 @@ static enum rf_pr_progress evaluate_command(struct rf_pr *p, struct rf_pr_exclus
 	return RF_PR_CONTINUE;
 }
 
+static enum rf_pr_progress report_no_sender(const struct rf_pr *p, struct rf_pr_result *a)
+{
+	for (const struct rf_pr_path *w = p->path; w < p->path + p->path_count; w++)
+		if (w->is_pending || w->condition.is_withdrawn || w->verdict == RF_PR_REJECTED)
+			return rf_pr_wait_for(
+				a, "Waiting for an idle path with the key of this host");
+	rf_pr_set_result(a, RF_FENCE_FAILED, EIO,
+			 "No working path has the key of this host, so it cannot preempt. "
+			 "Restore its failed paths");
+	return RF_PR_RETRY;
+}
+
 static enum rf_pr_progress send_exclusion_command(struct rf_pr *p, struct rf_pr_exclusion *e,
 						  enum rf_pr_verb verb, uint64_t own,
 						  uint64_t victim, struct rf_pr_result *a)
@@ -274,7 +286,7 @@ static enum rf_pr_progress send_exclusion_command(struct rf_pr *p, struct rf_pr_
 		path = choose_sender(p, own);
 	}
 	if (path < 0)
-		return rf_pr_wait_for(a, "Waiting for an idle path with the key of this host");
+		return report_no_sender(p, a);
 	if (rf_pr_may_be_own_key(p, victim))
 		retest_paths(p);
 	e->has_acted = e->is_sent = true;

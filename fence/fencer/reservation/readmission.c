@@ -85,10 +85,23 @@ void rf_pr_release_all_paths(struct rf_pr *p)
 		p->ops->release_paths(p->dev, id, count);
 }
 
+/* An offline disk cannot be claimed, so it prevents a REGISTER that is known to admit it. */
+static bool can_hold_group(const struct rf_pr *p, const struct rf_pr_path *w)
+{
+	const struct rf_array *array = rf_pr_get_array(p);
+
+	for (unsigned i = 0; i < p->path_count; i++)
+		if (p->path[i].condition.is_offline && !p->path[i].condition.is_held &&
+		    may_admit(p, (unsigned)(w - p->path), i))
+			return !array->is_nvme && !array->target.has_host_registrations;
+	return true;
+}
+
 static bool needs_key(const struct rf_pr *p, const struct rf_pr_path *w)
 {
 	return w->verdict == RF_PR_REJECTED && !w->condition.is_offline && !w->is_pending &&
-	       rf_pr_now_ms(p) >= w->retry_ms && (w->key == p->key || rf_pr_has_room(p, 1));
+	       can_hold_group(p, w) && rf_pr_now_ms(p) >= w->retry_ms &&
+	       (w->key == p->key || rf_pr_has_room(p, 1));
 }
 
 /* A recent confirmation also makes it unlikely that a node of release 0.4.0 is fencing. */
@@ -148,15 +161,11 @@ int rf_pr_begin_holds(struct rf_pr *p)
 	return count ? p->ops->hold_paths(p->dev, id, count, key) ?: (int)count : 0;
 }
 
-/* An offline disk cannot be claimed, so it prevents a REGISTER that is known to admit it. */
 static bool is_group_held(const struct rf_pr *p, unsigned path)
 {
-	const struct rf_array *array = rf_pr_get_array(p);
-	const bool is_shared = array->is_nvme || array->target.has_host_registrations;
-
 	for (unsigned i = 0; i < p->path_count; i++) {
 		const struct rf_pr_condition *c = &p->path[i].condition;
-		bool is_away = c->is_offline && c->is_withdrawn && !is_shared;
+		bool is_away = c->is_offline && c->is_withdrawn;
 
 		if (RF_RULE(PR_HOLD, may_admit(p, path, i) && !c->is_held && !is_away))
 			return false;
@@ -195,23 +204,26 @@ void rf_pr_find_registered_path(struct rf_pr *p)
 {
 	struct rf_pr_path *unregistered = NULL;
 
-	for (unsigned i = 0; i < p->path_count; i++) {
-		struct rf_pr_path *w = &p->path[i];
-
-		if (w->verdict == RF_PR_REJECTED || w->condition.is_withdrawn ||
-		    !rf_pr_is_responding(p, i))
-			continue;
-		if (rf_pr_send(p, i, RF_PR_REGISTER, p->key, p->key) == RF_PR_CONFLICT)
-			unregistered = w;
-		if (w->key == p->key)
-			return;
-	}
 	for (const struct rf_pr_path *w = p->path; w < p->path + p->path_count; w++)
 		if (!w->condition.is_offline &&
 		    (w->key == p->key || w->verdict == RF_PR_REJECTED))
 			return;
-	if (unregistered)
+	for (unsigned i = 0; i < p->path_count; i++) {
+		struct rf_pr_path *w = &p->path[i];
+		enum rf_pr_status s;
+
+		if (w->condition.is_withdrawn || !rf_pr_is_responding(p, i))
+			continue;
+		s = rf_pr_send(p, i, RF_PR_REGISTER, p->key, p->key);
+		if (s == RF_PR_OK)
+			return;
+		rf_pr_back_off(p, w);
+		unregistered = s == RF_PR_CONFLICT ? w : unregistered;
+	}
+	if (unregistered && can_hold_group(p, unregistered)) {
 		unregistered->verdict = RF_PR_REJECTED;
+		unregistered->retry_ms = 0;
+	}
 }
 
 /* Return true if no registration has succeeded for a long time, although the epoch is current.
@@ -240,6 +252,9 @@ const char *rf_pr_readmit_paths(struct rf_pr *p)
 	/* Writes may have failed, so the services of a volume must be restarted. */
 	if (p->has_rejected_writes && !p->is_pool)
 		return "the array rejects writes from a new session of this host";
+	/* The host of a pool must be able to evict at any time. */
+	if (p->is_pool)
+		rf_pr_find_registered_path(p);
 	if (is_out_of_room(p))
 		return "the array has no room to register a new session of this host";
 	if (is_locked_out(p))
