@@ -91,9 +91,9 @@ uint8_t array_write(struct path *p, const struct write *w, uint64_t lands_in)
 			   stalls);
 }
 
-void stall_write(struct host *h, uint64_t us)
+void stall_write(struct path *p, uint64_t us)
 {
-	struct path *p = h->path;
+	struct host *h = p->host;
 
 	lun.nexus[p->nexus].attentions = 0;
 	if (start_write(p, &(struct write){h, h->user_epoch, h->boots}, us, true) != SAM_GOOD)

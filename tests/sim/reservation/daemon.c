@@ -84,6 +84,8 @@ static void claim(struct campaign *c)
 		      (l->opened + 1 == c->epoch ? RF_FENCE_FOLLOWS : 0);
 	trace("host %u: claims epoch %lu of lease %u", c->host->number + 1,
 	      (unsigned long)c->epoch, c->lease + 1);
+	if (is_own(c))
+		before_admission(c->host);
 	send_evict(c);
 }
 

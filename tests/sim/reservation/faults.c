@@ -37,8 +37,9 @@ static void focus_on_paths(void)
 	mix.forgets_sessions = mix.trusts_abort = !mix.array.is_lio;
 	mix.shares_group = one_in(2);
 	mix.one_at_a_time = false;
-	mix.stall_us = one_in(4) ? 2 * SECOND : 0;
-	mix.grace_ms = (uint32_t)draw_time(50, 1000);
+	mix.paths = mix.array.is_lio && mix.shares_group ? 3 : mix.paths;
+	mix.stall_us = one_in(3) ? 4 * SECOND : 0;
+	mix.grace_ms = (uint32_t)draw_time(200, 2000);
 	mix.lease_us = 8 * SECOND;
 	mix.command_fault_ppm = one_in(2) ? 0 : 5000;
 	mix.interruption_ppm = (uint32_t)draw_time(50000, 400000);
@@ -145,6 +146,15 @@ static void cut_path(struct path *p)
 		return;
 	path_cut(p);
 	schedule_event(draw_time(10 * MS, 3 * SECOND), path_restore, p, one_in(3));
+}
+
+void before_admission(struct host *h)
+{
+	if (mix.focus == FOCUS_PATHS && !faults_have_ended && one_in(2))
+		for (unsigned i = 0; i + 1 < mix.paths; i++) {
+			cut_path(&h->path[i]);
+			h->path[i].is_offline = true;
+		}
 }
 
 static void inject_path_fault(struct host *h)

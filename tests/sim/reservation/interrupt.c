@@ -74,6 +74,12 @@ void on_rival_claim(void *victim, uint64_t distance)
 		supersede(&hosts[(h->number + distance) % mix.hosts], h);
 }
 
+static void restart_rival(void *host, uint64_t arg)
+{
+	if (!faults_have_ended)
+		fencer_restart(host, arg);
+}
+
 static void interrupt(struct host *h, enum interruption kind)
 {
 	const uint64_t pause = draw_time(200 * MS, 2 * mix.abort_ms * MS + 4 * SECOND);
@@ -88,6 +94,10 @@ static void interrupt(struct host *h, enum interruption kind)
 	/* The daemon does not notice the new epoch as soon as the host resumes. */
 	if (!one_in(4))
 		h->unreadable_until = now + pause + draw_time(200 * MS, 4 * SECOND);
+	/* The rival repeats its abort after the host has had the time to register again. */
+	if (one_in(3))
+		schedule_event(pause + draw_time(5 * MS, 100 * MS), restart_rival,
+			       &hosts[(h->number + 1) % mix.hosts], 0);
 	if (kind == KILL_HOST)
 		schedule_event(0, power_off, h, pause);
 	else if (kind == KILL_FENCER)

@@ -112,7 +112,7 @@ void check_old_host_of_volume(struct host *leader, struct host *next)
 	if (mix.hosts == 3 && is_abort_trusted()) {
 		old = &hosts[3 - leader->number - next->number];
 		dead = next;
-		stall_write(leader, mix.abort_ms * MS - 100 * MS);
+		stall_write(leader->path, mix.abort_ms * MS - 100 * MS);
 		supersede(next, next);
 		await(holds_reservation, next, get_recovery_limit(), "preempt the leader");
 	}

@@ -85,6 +85,18 @@ static void leave(struct host *h)
 				 h->number + 1);
 }
 
+/*
+ * Returns the time of an eviction without a wait. Linux's target admits a new session without a
+ * key, which the evictor registers only when it needs that session.
+ */
+static uint64_t get_fast_limit(void)
+{
+	for_each_path (p, survivor)
+		if (lun.nexus[p->nexus].key)
+			return 500 * MS + mix.one_at_a_time * 30 * SECOND;
+	return 2 * mix.check_ms * MS + 2 * SECOND + mix.one_at_a_time * 30 * SECOND;
+}
+
 /* The key of a host that has left is removed without a reset or a wait. */
 static void remove_key_of_leaver(void)
 {
@@ -92,8 +104,7 @@ static void remove_key_of_leaver(void)
 
 	leave(victim);
 	supersede(survivor, victim);
-	await(is_evicted, victim, 300 * MS + mix.one_at_a_time * 30 * SECOND,
-	      "lose its key without a wait");
+	await(is_evicted, victim, get_fast_limit(), "lose its key without a wait");
 	if (counters.resets != resets || has_key(victim))
 		report_violation("the removal of a key has reset the LUN or failed");
 }
@@ -113,7 +124,7 @@ static void evict_dead_host(void)
 		survivor->lost_frame = one_in(2) ? LOSES_COMMAND : LOSES_RESPONSE;
 	supersede(survivor, victim);
 	await(is_evicted, victim,
-	      is_fast && !loses_frame && !mix.one_at_a_time ? 500 * MS : get_recovery_limit(),
+	      is_fast && !loses_frame ? get_fast_limit() : get_recovery_limit(),
 	      "get evicted in time");
 	survivor->lost_frame = LOSES_NOTHING;
 	is_settled = false;
@@ -192,4 +203,6 @@ void check_pool(void)
 		check_old_evictor_of_pool(survivor, victim);
 	else if (one_in(8) && !violated)
 		check_old_victim_of_pool(survivor, victim);
+	else if (one_in(3) && !violated)
+		check_late_register(victim);
 }

@@ -95,16 +95,17 @@ static void inject_command_fault(struct attempt *a)
 {
 	const bool times_out = one_in(4);
 	const uint64_t gives_up = times_out ? TIMEOUT_US : draw_time(MS, SECOND);
+	const uint64_t limit = gives_up + mix.grace_ms * MS;
+	const uint64_t arrives = one_in(3) ? rng_below(&sim_rng, gives_up)
+					   : rng_edge(&sim_rng, gives_up, limit - 1);
 
-	if (disturbed_until < now + gives_up + mix.grace_ms * MS)
-		disturbed_until = now + gives_up + mix.grace_ms * MS;
-	if (mix.focus == FOCUS_PATHS && one_in(2))
-		schedule_event(rng_below(&sim_rng, gives_up), on_rival_claim, running->host, 1);
-	a->in_transit = !one_in(3);
+	if (disturbed_until < now + limit)
+		disturbed_until = now + limit;
+	a->in_transit = !one_in(4);
 	if (a->in_transit)
-		schedule_event(one_in(2) ? rng_below(&sim_rng, gives_up)
-					 : gives_up + rng_below(&sim_rng, mix.grace_ms * MS),
-			       on_command_arrival, a, false);
+		schedule_event(arrives, on_command_arrival, a, false);
+	if (mix.focus == FOCUS_PATHS && arrives > 100 * MS && one_in(2))
+		schedule_event(arrives - 100 * MS, on_rival_claim, running->host, 1);
 	schedule_event(gives_up, on_attempt_ended, a,
 		       times_out ? DID_TIME_OUT : DID_TRANSPORT_DISRUPTED);
 }
@@ -139,11 +140,14 @@ void scsi_drop_orphans(const struct host *h)
 			a->host = NULL;
 }
 
+static bool creates_key(const struct pr_command *o)
+{
+	return !o->in && o->action == OUT_REGISTER && !o->key;
+}
+
 static uint32_t get_fault_ppm(const struct pr_command *o)
 {
-	const bool creates_key = !o->in && o->action == OUT_REGISTER && !o->key;
-
-	return mix.command_fault_ppm * (mix.focus == FOCUS_PATHS && creates_key ? 50 : 1);
+	return mix.command_fault_ppm * (mix.focus == FOCUS_PATHS && creates_key(o) ? 50 : 1);
 }
 
 static void send_attempt(struct path *p, struct attempt *a)
@@ -170,6 +174,11 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 	const uint64_t diskseq = p->diskseq;
 	struct attempt *a;
 
+	if (p->host->before_register && creates_key(o)) {
+		p->host->before_register(p->host);
+		p->host->before_register = NULL;
+		fiber_sleep(0);
+	}
 	pass_boundary(is_change(o));
 	a = new_attempt(p, o);
 	/* The descriptor of a disk that was removed in a pause cannot reach the new session. */

@@ -120,7 +120,7 @@ static void take_over_after_timeout(void)
 	if (!can_lose_frames() || mix.array.abort != ABORT_GOOD)
 		return;
 	if (stalls)
-		stall_write(leader, LONG_STALL_US);
+		stall_write(leader->path, LONG_STALL_US);
 	else
 		h->lost_frame = one_in(2) ? LOSES_COMMAND : LOSES_RESPONSE;
 	take_over(h, LONG_STALL_US + get_recovery_limit());
@@ -186,4 +186,6 @@ void check_volume(void)
 	check_flushes(leader);
 	if (one_in(4) && !violated)
 		check_old_host_of_volume(leader, pick_follower());
+	else if (one_in(3) && !violated)
+		check_late_register(leader);
 }

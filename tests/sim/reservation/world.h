@@ -126,6 +126,8 @@ void fault_mix_draw(void);
 void fault_mix_describe(void);
 void faults_begin(void);
 void faults_end(void);
+/* May cut paths of a host that is about to register, so that they return without a key. */
+void before_admission(struct host *h);
 
 /* interrupt.c pauses or kills a host around its commands. */
 
@@ -218,8 +220,9 @@ void array_execute(unsigned nexus, const struct pr_command *o, struct pr_respons
 /* Returns the SCSI status. An accepted write lands after `lands_in`, unless it stalls. */
 uint8_t array_write(struct path *p, const struct write *w, uint64_t lands_in);
 void array_restart(void);
-/* Stalls a write of the host's current epoch in the array for `us` microseconds. */
-void stall_write(struct host *h, uint64_t us);
+/* Sends a write of its host's current epoch through a path, and stalls it for `us`
+ * microseconds. */
+void stall_write(struct path *p, uint64_t us);
 
 /* scsi.c, kernel.c and worker.c simulate the Linux layers below the driver. */
 
@@ -297,6 +300,8 @@ struct host {
 	bool has_guard, guards_sessions;
 	/* The fabric drops this frame of the host's next PREEMPT AND ABORT. */
 	enum lost_frame { LOSES_NOTHING, LOSES_COMMAND, LOSES_RESPONSE } lost_frame;
+	/* This function is called once, before the next REGISTER that creates a key. */
+	void (*before_register)(struct host *h);
 	/* The following fields model the fencer. */
 	void *state; /* This is the driver's private state. */
 	bool waits, is_stopping;
@@ -365,7 +370,7 @@ extern bool traced;
 __attribute__((format(printf, 1, 2))) void print_trace(const char *fmt, ...);
 #define trace(...) (traced ? print_trace(__VA_ARGS__) : (void)0)
 
-/* recovery.c, volume_checks.c, pool_checks.c and old_host.c check liveness and cost. */
+/* recovery.c and the remaining files check liveness and cost, and run directed scenarios. */
 
 /* Runs until `is_done(h)`, and reports a violation if that takes longer than `us`. */
 void await(bool (*is_done)(struct host *), struct host *h, uint64_t us, const char *goal);
@@ -384,6 +389,8 @@ void outlast_faults(void);
 /* Updates `status` and `can` of a host. */
 void query_status(struct host *h);
 void check_key_loss_report(const struct host *h);
+/* The following checks end a run. */
+void check_late_register(struct host *h);
 void check_volume(void);
 void check_pool(void);
 void check_old_host_of_volume(struct host *leader, struct host *next);
