@@ -37,7 +37,7 @@ lab_array resume-writes data
 must 30 "the lock is granted" tool 1 lock -n pool0 disk2 -- true
 lab_start_pool 2
 
-say "The fence fails, and the array responds slowly."
+say "The fence fails, and the array responds only after the request has timed out."
 refuse preempt abort
 lab_array break-path 1 data slow
 lock_and_crash 2

@@ -84,8 +84,8 @@ class DiskPath(Link, Device):
         self.errors += 1
         self.publish_state()
 
-    def carry_request(self, arrive: Callable[[bool], None]) -> None:
-        if "slow" in self.faults:
+    def carry_request(self, arrive: Callable[[bool], None], may_be_slow: bool = True) -> None:
+        if may_be_slow and "slow" in self.faults:
             asyncio.get_running_loop().call_later(SLOW_SECONDS, self.carry, arrive)
         else:
             self.carry(arrive)
@@ -127,7 +127,7 @@ class DiskPath(Link, Device):
             else:
                 self.lun.execute(self.nexus, command, lambda: self.host.pass_trap("after", command, respond))
 
-        self.host.pass_trap("before", command, lambda: self.carry_request(arrive))
+        self.host.pass_trap("before", command, lambda: self.carry_request(arrive, "read" not in command.name))
 
 
 class StorageHost:
