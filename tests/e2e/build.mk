@@ -175,6 +175,7 @@ E2E_TESTS := \
 	tests/e2e/lock-flock.sh \
 	tests/e2e/lock-isolation.sh \
 	tests/e2e/write-checker.sh \
+	tests/e2e/array-judge.sh \
 	tests/e2e/leaderless-reasons.sh
 
 .PHONY: check-e2e

@@ -38,7 +38,7 @@ lab_use_array() {
 	[ -f "$library" ] || lab_skip "needs $library; run make tests"
 	mkfifo "$LAB/array.in" "$LAB/array.out"
 	RF_BUILD=$LAB_BUILD PYTHONDONTWRITEBYTECODE=1 "${LAB_STORAGE_PRIORITY[@]}" "$LAB_ROOT/tests/lib/storage/server" \
-		"$LAB_DISKS" "$LAB_SECTION" <"$LAB/array.in" >"$LAB/array.out" 2>"$LAB/array.log" &
+		"$LAB_DISKS" "$LAB_SECTION" <"$LAB/array.in" >"$LAB/array.out" 2>>"$LAB/array.log" &
 	LAB_PIDS+=($!)
 	LAB_MOUNTS+=("$LAB_DISKS/array")
 	exec {LAB_ARRAY_IN}>"$LAB/array.in" {LAB_ARRAY_OUT}<"$LAB/array.out"
