@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rf-takeover LUNS ROUNDS
+ * rf-takeover FENCER LUNS ROUNDS
  *
  * Compares a takeover by the fencer with the same commands sent one after another. The LUNs
  * are /dev/host1/N and /dev/host2/N, as seen by two initiators. They take the reservations from
@@ -101,6 +101,7 @@ static struct rf_fence_reply call_fencer(uint32_t verb, uint64_t epoch)
 		.magic = RF_FENCE_MAGIC, .verb = verb, .epoch = epoch, .node = 2};
 	struct rf_fence_reply r;
 
+	q.evidence = verb == RF_FENCE_EVICT ? RF_FENCE_FIRST | RF_FENCE_FOLLOWS : 0;
 	send(fencer_fd, &q, sizeof(q), 0);
 	do {
 		if (recv(fencer_fd, &r, sizeof(r), 0) != sizeof(r))
@@ -129,10 +130,10 @@ static double time_fencer(uint64_t epoch)
 	return duration_ms;
 }
 
-static void open_hosts(void)
+static void open_hosts(char *program)
 {
-	char *argv[RF_DEVICES_MAX + 6] = {"ringfence-fencer", "reservation", "volume=0",
-					  "node=2", "area=00000000000000000000000000000000"};
+	char *argv[RF_DEVICES_MAX + 6] = {program, "reservation", "volume=0", "node=2",
+					  "area=00000000000000000000000000000000"};
 	char path[64];
 	int pair[2];
 
@@ -161,16 +162,16 @@ static int compare_times(const void *a, const void *b)
 
 int main(int argc, char **argv)
 {
-	unsigned rounds = argc == 3 ? (unsigned)strtoul(argv[2], NULL, 10) : 0;
+	unsigned rounds = argc == 4 ? (unsigned)strtoul(argv[3], NULL, 10) : 0;
 	double bare[ROUNDS_MAX], fenced[ROUNDS_MAX];
 	struct stat tasks;
 	uint64_t epoch = 1;
 	char path[64];
 
-	luns = rounds ? (unsigned)strtoul(argv[1], NULL, 10) : 0;
+	luns = rounds ? (unsigned)strtoul(argv[2], NULL, 10) : 0;
 	if (!luns || luns > RF_DEVICES_MAX || rounds > ROUNDS_MAX)
-		errx(2, "usage: rf-takeover LUNS ROUNDS");
-	open_hosts();
+		errx(2, "usage: rf-takeover FENCER LUNS ROUNDS");
+	open_hosts(argv[1]);
 	time_bare_commands(epoch);
 	for (unsigned i = 0; i < rounds; i++) {
 		fenced[i] = time_fencer(++epoch);

@@ -174,14 +174,14 @@ def repeat_array_test(trial: Trial) -> str:
 
 
 def move_service(trial: Trial) -> str:
-    """`ringfence move` does not wait for the grace period, and the former leader is fenced."""
+    """`ringfence move` does not wait for older writes, and the former leader is fenced."""
     cursor = trial.other.run("journalctl -n 0 -q --show-cursor").split()[-1]
     trial.active.run("ringfence move data")
     trial.cluster.client.wait_for_write(trial.other, RECOVERY_S)
     log = trial.other.run(f"journalctl -u ringfenced -o cat --after-cursor '{cursor}'")
     require("excluded " in log, f"The log does not show the takeover:\n{log}")
-    require("waited for the grace period" not in log, "The new leader waited for the grace period.")
-    return f"no grace period; {attack_canary(trial, trial.other, trial.active)}"
+    require("for older writes" not in log, f"The new leader has waited for older writes:\n{log}")
+    return f"no wait; {attack_canary(trial, trial.other, trial.active)}"
 
 
 def register_foreign_key(trial: Trial) -> str:

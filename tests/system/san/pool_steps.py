@@ -373,7 +373,7 @@ def takeover() -> None:
 
 @step
 def unsettled() -> None:
-    """A host that dies while it changes its key keeps its locks until its power-off is confirmed."""
+    """A host of release 0.4.0 that dies while it changes its key keeps its locks until its power-off is confirmed."""
     marked = read_key(B, FIRST_PATH) | UNSETTLED
     B.run("kill -STOP $(pidof ringfence-fencer)")
     B.run_sg_persist(f"--out --register-ignore -S {marked:x} {FIRST_PATH}")

@@ -18,8 +18,10 @@ configure() {
 		for n in "$@"; do echo "device = /dev/host$host/$n"; done
 	} >/tmp/$host.conf
 }
+# Host 2 has its own /run, because its fencer would otherwise close the maps of the service on host 1.
 start_host() {
-	setsid ringfenced --config /tmp/$1.conf --socket /tmp/$1.sock >>/tmp/$1.log 2>&1 &
+	setsid unshare -m sh -c '[ $0 = 1 ] || mount -t tmpfs run /run
+		exec ringfenced --config /tmp/$0.conf --socket /tmp/$0.sock' $1 >>/tmp/$1.log 2>&1 &
 	echo $! >/tmp/$1.pid
 }
 tool() { ringfence --socket /tmp/$1.sock $2 >/tmp/out 2>&1; }
@@ -37,7 +39,7 @@ device_step() {
 write_link() { rfvm io /dev/ringfence/pool/$1 write 0 1; }
 # await NAME COMMAND...: wait until the command succeeds, and end the test if it does not.
 await() {
-	local name=$1 end=$(($(uptime_cs) + 1000 * SLOW))
+	local name=$1 end=$(($(uptime_cs) + 2500 * SLOW))
 	shift
 	until "$@"; do
 		[ "$(uptime_cs)" -lt $end ] && usleep 300000 && continue

@@ -22,7 +22,7 @@ matches "the test for doctor finds the reservation and the keys" "*all registran
 make_map vg-lv "linear /dev/mapper/h1-1 0" LVM
 start_load 2 3
 matches "host 2 evicts host 1" "ok 2*reset*" "$(evict 2 1 2)"
-for _ in $(seq 8); do evict 3 1 2; done >/tmp/repeated
+for epoch in $(seq 2 9); do evict 3 1 $epoch; done >/tmp/repeated
 is "repeated resets complete under load" 8 "$(grep -c '^ok.*reset' /tmp/repeated)"
 stop_host 3
 start_host 3
@@ -84,8 +84,15 @@ start_host 3
 join 3 4
 use_paths 3 1 0 1
 dmsetup remove hidden
+lasts 1500
+is "a new path is not registered without a confirmed epoch" 1 "$(count_keys 3)"
+echo "confirm 4" >/tmp/requests3
 until_true 20000 has_keys 3 2
-is "a new path is registered" "2 4" "$(count_keys 3) $(count_writable 3)"
+lasts 500
+has_mapped_paths 3 0 && ok "both paths of the portal group are held until the next confirmation" ||
+	not_ok "an unconfirmed path is in the map: $(dmsetup table h3-1)"
+until_true 20000 confirm 3 4 has_mapped_paths 3 2 || not_ok "the held paths do not return"
+is "a new path is registered" "2 4 " "$(count_keys 3) $(count_writable 3) $(losetup -a)"
 stop_host 3
 hide_path 3 1 0
 start_host 3
@@ -99,17 +106,16 @@ matches "a lease resumes during a storage outage" "ok 1*" "$(request 2 'grant 1'
 set_paths 2 running
 matches "the lease continues after the outage" "ok 1*" "$(request 2 'verify 1')"
 
-# For one grace period, a new fencer expects a late REGISTER of its predecessor (rule PR_POOL_LATE).
-lasts $((GRACE_MS + 50))
-matches "host 2 leaves" "ok 1*unregistered*" "$(request 2 'revoke 1')"
+matches "host 2 leaves" "ok 1*read-only*" "$(request 2 'revoke 1')"
+is "a host that leaves keeps its keys" 2 "$(count_keys 2)"
 began=$(uptime_cs)
-matches "a host that has left needs no wait" "ok 2*reset*" "$(evict 1 2 2)"
-echo "# starting a fencer and evicting a host from two LUNs took $(($(uptime_cs) - began))0 ms"
+matches "a host that has left needs no wait and no reset" "ok 2*had drained*" "$(evict 1 2 2 $DRAINED)"
+echo "# evicting a host from two LUNs took $(($(uptime_cs) - began))0 ms"
 for path in 0 1; do echo 120 >"$(path_dir 1 1 $path)/queue/max_sectors_kb"; done
 use_paths 1 1 0 1
 until_true 20000 has_write_limit 1
 is "the fencer restores the limit of a reloaded map and its paths" "64 64 64" "$(list_write_limits 1)"
-matches "host 3 leaves" "ok 5*unregistered*" "$(request 3 'revoke 5')"
+matches "host 3 leaves" "ok 5*read-only*ok 6*had drained*" "$(request 3 'revoke 5' && evict 1 3 6 $DRAINED)"
 matches "the last host keeps a key" "ok 3*read-only*" "$(request 1 'revoke 3')"
 is "the other hosts stay fenced" "0 0" "$(count_writable 2) $(count_writable 3)"
 matches "the last host cannot write" "[!o]*" "$(rfvm io /dev/mapper/h1-1 write 0 1)"
@@ -124,7 +130,7 @@ is "a path that is not in the map yet is registered" "2 4 ok" \
 	"$(count_keys 1) $(count_writable 1) $(rfvm io /dev/mapper/h1-1 write 0 1)"
 stop_host 1
 matches "the pool's keys are removed" "*no reservation and no keys*" \
-	"$(ringfence-fencer --release reservation device=/dev/mapper/h2-1 $POOL volume=1 node=2 pool-host=2 pool-self=2)"
+	"$(ringfence-fencer --release reservation device=/dev/mapper/h2-1 $POOL volume=1 node=2 pool=1)"
 
 # Both sessions of a host share a portal group. Under a volume's reservation, which has one holder, that
 # works with open-iscsi. The scenario second_session of tests/vm/san shows an initiator with which it fails.

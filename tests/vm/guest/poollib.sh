@@ -8,6 +8,7 @@ for m in dm-switch dm-multipath dm-round-robin loop; do modprobe $m; done
 dmesg -n 3
 AT=$((8 << 20)) # The test block is at this byte offset.
 GRACE_MS=200
+DRAINED=8 # See RF_FENCE_DRAINED.
 POOL=area=00000000000000000000000000000002
 
 make_map() { echo "0 $SECTORS $2" | dmsetup create -u "${3:-test}-$1" $1 && dmsetup mknodes $1; } # NAME TARGET [UUID]
@@ -51,14 +52,14 @@ for lun in 0 1; do
 	done
 done
 
-run_fencer() { # HOST LEASE
+run_fencer() { # HOST
 	rfvm fence /bin/ringfence-fencer reservation device=/dev/mapper/h$1-1 device=/dev/mapper/h$1-0 $POOL \
-		volume=0 node=$1 pool-self=$1 pool-host=$2 grace-ms=$GRACE_MS abort-ms=400 2>>/tmp/fencer.err
+		volume=$(($1 - 1)) node=$1 pool=1 grace-ms=$GRACE_MS abort-ms=400 2>>/tmp/fencer.err
 }
-# start_host HOST: start the fencer of the host's own lease. Descriptor 3 + HOST carries its requests.
+# start_host HOST: start the host's fencer. Descriptor 3 + HOST carries its requests.
 start_host() {
 	rm -f /tmp/requests$1 && mkfifo /tmp/requests$1 && : >/tmp/replies$1
-	(exec 4>&- 5>&- 6>&- && run_fencer $1 $1 </tmp/requests$1 >>/tmp/replies$1) &
+	(exec 4>&- 5>&- 6>&- && run_fencer $1 </tmp/requests$1 >>/tmp/replies$1) &
 	eval "fencer$1=$!; exec $((3 + $1))>/tmp/requests$1"
 	until_true 20000 test -s /tmp/replies$1 && request $1 wait >/dev/null
 }
@@ -70,7 +71,13 @@ request() { # HOST REQUEST: print the reply
 	# Each LUN reports a lost key, so skip the notifications that precede the reply.
 	if [ "${3:-$2}" != wait ] && grep -q '^shut' /tmp/replies$1; then request $1 wait skip; else cat /tmp/replies$1; fi
 }
-evict() { printf 'wait\nevict %s\n' $3 | run_fencer $1 $2 | tail -n 1; } # HOST VICTIM EPOCH
+evict() { request $1 "evict $3 ${4:-0} $2"; } # HOST VICTIM EPOCH [EVIDENCE]
+# confirm HOST EPOCH COMMAND...: confirm the epoch as the daemon would, and run the command.
+confirm() {
+	echo "confirm $2" >/tmp/requests$1
+	shift 2
+	"$@"
+}
 matches() { # NAME PATTERN TEXT
 	# shellcheck disable=SC2254 # a pattern is wanted
 	case $3 in
@@ -87,6 +94,7 @@ count_writable() {
 }
 count_keys() { lio registrations 1 | grep -c "$IQN:host$1"; } # HOST, on LUN 1
 has_keys() { [ "$(count_keys $1)" = $2 ]; }
+has_mapped_paths() { dmsetup deps h$1-1 | grep -q "^$2 dep"; } # HOST COUNT, on LUN 1
 read_medium() { dd if=/dev/ram1 bs=4096 skip=$((AT / 4096)) count=1 iflag=direct 2>/dev/null | head -c 1; }
 
 is_write_stalled() { [ "$(awk '{ print $2 }' "/sys/block/dm-$(dmsetup info -c --noheadings -o minor array1)/inflight")" -gt 0 ]; }
