@@ -114,6 +114,13 @@ int rf_pr_find_withdrawn(dev_t device, const char *wwid, struct rf_pr_blockdev *
  * registration can outlast the disk, so such a hold remains until rf_pr_release_hold().
  */
 int rf_pr_find_lost_holds(dev_t device, const char *wwid, struct rf_pr_blockdev *path);
+/*
+ * Hold a disk that is in no multipath device if its LUN has a hold, because the registration of
+ * that hold may admit it. Return 1 if the disk is held, 0 if it needs no hold, or -errno. udev
+ * calls this before multipathd can see the disk, so it works while the fencer is paused or
+ * dead.
+ */
+int rf_pr_hold_new_path(const struct rf_pr_blockdev *path);
 /* Return true if a path must be passed to rf_pr_release_hold() before it can carry data. */
 bool rf_pr_is_withdrawn(const struct rf_pr_blockdev *path);
 

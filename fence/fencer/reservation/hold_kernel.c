@@ -446,6 +446,43 @@ static int unclaim_path(void *host, const struct rf_pr_blockdev *path)
 	return rf_pr_unclaim_disk(path);
 }
 
+struct found_hold {
+	struct withdrawal record;
+	uint64_t key;
+};
+
+static int find_any_hold(const struct withdrawal *w, void *ctx)
+{
+	struct found_hold *hold = ctx;
+
+	hold->record = *w;
+	return find_path_claim(NULL, &w->disk, &hold->key);
+}
+
+/*
+ * multipathd ignores a disk until udev has processed it, even at a reconfigure
+ * (path_discovery() in libmultipath/discovery.c).
+ */
+int rf_pr_hold_new_path(const struct rf_pr_blockdev *path)
+{
+	struct lun_identity lun = identify_lun_of_path(0, path);
+	struct found_hold hold;
+	struct rf_block disk;
+	int rc = find_path_claim(NULL, path, &hold.key);
+
+	if (rc || (rc = rf_block_find(&disk, "/sys", get_number(path))))
+		return rc;
+	/* `udevadm trigger` repeats the event for paths that are in use. */
+	if (rf_block_matches(&disk, "holders/dm-*/dm/uuid", RF_MULTIPATH_UUID_PREFIX "*"))
+		return 0;
+	rc = visit_records(&lun, find_any_hold, &hold);
+	if (rc <= 0)
+		return rc;
+	strcpy(lun.map_uuid, hold.record.map_uuid);
+	rc = rf_pr_is_withdrawn(path) ? 0 : write_record(path, &lun, &hold.record);
+	return rc ?: rf_pr_claim_disk(path, hold.key) ?: 1;
+}
+
 static const struct rf_pr_hold_ops kernel_ops = {.withdraw = withdraw_paths,
 						 .restore = restore_path,
 						 .claim = claim_path,
