@@ -26,9 +26,10 @@ struct failed_takeover {
 	uint64_t since_ns, last_ns; /* The times of the first and of the last failure. */
 	/* The time of the first error since the fence last reported a wait; 0 = no error. */
 	uint64_t error_since_ns;
-	uint32_t node;    /* The node to be fenced; 0 = unknown. */
-	bool is_reported; /* The failures have lasted long enough to be a fault. */
-	bool has_cause;   /* `text` describes a failure other than a timeout. */
+	uint64_t error_epoch; /* The epoch of that error. */
+	uint32_t node;        /* The node to be fenced; 0 = unknown. */
+	bool is_reported;     /* The failures have lasted long enough to be a fault. */
+	bool has_cause;       /* `text` describes a failure other than a timeout. */
 	char text[RF_FENCE_TEXT_BYTES];
 };
 
@@ -83,14 +84,19 @@ static void record_failure(struct volume_state *m, const struct rf_fence_reply *
 		f->node = w.node;
 	f->epoch = MAX(f->epoch, r->epoch);
 	f->last_ns = rf_loop_clock_ns();
+	/* Each attempt begins with a wait, which does not end the error of an earlier epoch. */
+	if (rf_fence_is_waiting(r->error) && f->error_epoch == r->epoch)
+		f->error_since_ns = 0;
 	/* A fencer that waits lets requests time out, and only its own replies give a cause. */
-	if (r->error != ETIMEDOUT || !f->has_cause)
+	if (r->error == ETIMEDOUT ? !f->has_cause
+				  : !rf_fence_is_waiting(r->error) || !f->error_since_ns)
 		snprintf(f->text, sizeof(f->text), "%s", r->text);
 	f->has_cause |= r->error != ETIMEDOUT;
-	if (rf_fence_is_waiting(r->error)) {
-		f->error_since_ns = 0;
-	} else if (r->error != ETIMEDOUT) {
-		f->error_since_ns = f->error_since_ns ?: f->last_ns;
+	if (!rf_fence_is_waiting(r->error) && r->error != ETIMEDOUT) {
+		if (!f->error_since_ns) {
+			f->error_since_ns = f->last_ns;
+			f->error_epoch = r->epoch;
+		}
 		f->is_reported |= f->last_ns - f->error_since_ns >= get_error_limit_ns(p);
 	}
 	f->is_reported |= f->last_ns - f->since_ns >= get_wait_limit_ns(p);
