@@ -145,13 +145,9 @@ static void start_phase_one(struct rf_core *c, struct volume *v, uint64_t seen)
 		v->ballot.record =
 			(struct rf_ballot){.seq = v->ballot.record.seq,
 					   .instance = epoch,
+					   .fence = v->ballot.record.fence,
 					   .opened_epoch = v->ballot.record.opened_epoch};
 	}
-	/*
-	 * Store the identity of this node's NBD server and data devices in its ballot record.
-	 * The next leader needs them to check that it can fence this node (rule SAME_POINT).
-	 */
-	v->ballot.record.fence = v->local.fence.id;
 	/* A lease that begins in this area has no locks in an earlier area. */
 	if (RF_RULE(MIGRATE_NEW_HOST, c->super.changes && v->is_own_lease && epoch == 1))
 		v->ballot.record.opened_epoch = 1;
@@ -168,6 +164,11 @@ static void start_phase_two(struct rf_core *c, struct volume *v)
 	struct ballot_step *s = &v->ballot.step;
 
 	rf_assert(s->phase == PHASE_ONE && rf_is_majority(c, s->done));
+	/*
+	 * Store the identity of this node's NBD server and data devices in its ballot record.
+	 * The next leader needs them to check that it can fence this node (rule SAME_POINT).
+	 */
+	v->ballot.record.fence = v->local.fence.id;
 	/*
 	 * Paxos requires the value of the highest ballot read in phase 1. This node proposes
 	 * itself only if no ballot has a value.

@@ -13,16 +13,26 @@ static bool uses_reservations(const struct volume *v)
 	return rf_fence_has(v->local.fence.kind, RF_CAP_RESERVES_DEVICE);
 }
 
-static void learn_epoch(struct declared_epoch *known, const struct rf_ballot *b)
+/*
+ * Return the epoch whose devices a ballot declares. Only phase 2 replaces the devices. A change
+ * of the area leaves each node with a ballot without a value for the next epoch.
+ */
+static uint64_t get_declared_epoch(const struct rf_core *c, const struct rf_ballot *b)
 {
-	if (b->instance >= known->epoch)
-		*known = (struct declared_epoch){b->instance, b->fence};
+	return c->super.changes && b->instance && !b->bal ? b->instance - 1 : b->instance;
+}
+
+static void learn_epoch(struct declared_epoch *known, uint64_t epoch, const struct rf_ballot *b)
+{
+	if (epoch > known->epoch || (epoch == known->epoch && b->fence.device_count))
+		*known = (struct declared_epoch){epoch, b->fence};
 }
 
 void rf_evidence_learn(const struct rf_core *c, struct volume *v, const uint8_t *region)
 {
 	struct rf_epoch sector;
 	struct rf_ballot b;
+	uint64_t epoch;
 
 	if (!uses_reservations(v) || rf_lease_is_active(v))
 		return;
@@ -32,11 +42,11 @@ void rf_evidence_learn(const struct rf_core *c, struct volume *v, const uint8_t 
 		if (rf_ballot_decode(region + (uint64_t)j * c->super.id.stride_bytes,
 				     &c->super.id, v->number, j, &b) != RF_RECORD_OK)
 			continue;
-		/* A later campaign replaces the devices in a ballot, and keeps opened_epoch. */
-		if (b.opened_epoch == b.instance)
-			learn_epoch(&v->evidence.opened, &b);
-		if (sector.drained && sector.owner == j && sector.epoch == b.instance)
-			learn_epoch(&v->evidence.drained, &b);
+		epoch = get_declared_epoch(c, &b);
+		if (b.opened_epoch == epoch)
+			learn_epoch(&v->evidence.opened, epoch, &b);
+		if (sector.drained && sector.owner == j && sector.epoch == epoch)
+			learn_epoch(&v->evidence.drained, epoch, &b);
 	}
 }
 

@@ -102,6 +102,23 @@ static void another_list_of_devices_has_no_evidence(void **state)
 	assert_int_equal(take_request(w, RF_DO_EVICT).fence.evidence & FLAGS, RF_FENCE_FIRST);
 }
 
+/* A change of the area has replaced the leader's ballot with one for the next epoch. */
+static void evidence_survives_a_change_of_the_area(void **state)
+{
+	struct core_fixture *w = *state;
+
+	w->core->super.changes = 1;
+	w->core->volume[0].ballot.record =
+		(struct rf_ballot){.seq = w->core->volume[0].ballot.record.seq + 1,
+				   .instance = 2,
+				   .mbal = 1u << RF_BALLOT_NODE_BITS | 1};
+	lead_with(w, RESERVATION | RF_FENCE_CAN_DRAIN);
+	resign(w);
+	answer_revoke(w, RF_FENCE_OK, false);
+	assert_int_equal(take_request(w, RF_DO_EVICT).fence.evidence & FLAGS,
+			 RF_FENCE_FIRST | RF_FENCE_FOLLOWS | RF_FENCE_DRAINED);
+}
+
 static void a_failed_epoch_passes_the_drain_on(void **state)
 {
 	struct core_fixture *w = *state;
@@ -175,6 +192,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(only_a_complete_drain_is_evidence),
 		TEST(another_list_of_devices_has_no_evidence),
+		TEST(evidence_survives_a_change_of_the_area),
 		TEST(a_failed_epoch_passes_the_drain_on),
 		TEST(a_waiting_fence_keeps_its_epoch_and_gets_no_grant),
 		TEST(a_leader_without_data_paths_gets_confirmations),

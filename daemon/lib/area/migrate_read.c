@@ -130,6 +130,10 @@ static bool find_highest_epoch(const struct rf_area_id *id, const uint8_t *regio
 		if (RF_RULE(MIGRATE_VOTES, b.instance))
 			highest->claimed = MAX(highest->claimed, b.instance - !b.bal);
 		highest->opened = MAX(highest->opened, b.opened_epoch);
+		/* In a pool, only an eviction or rule MIGRATE_IDLE opens another host's lease.
+		 */
+		if (n != rf_host_of_lease(volume))
+			highest->released = MAX(highest->released, b.opened_epoch);
 	}
 	return highest->claimed < RF_COUNT_MAX;
 }
