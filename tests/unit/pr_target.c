@@ -21,7 +21,8 @@ static void drop_registration(unsigned nexus)
 
 static bool accepts_write(unsigned n)
 {
-	return t.holder < 0 || (t.key[n] && !t.is_blocked[n]);
+	return t.holder < 0 ||
+	       (t.key[n] && (!t.is_blocked[n] || (t.array.is_pool && t.holder == (int)n)));
 }
 
 /* The reservation of a pool lasts as long as any registration. */
@@ -44,6 +45,7 @@ static enum rf_pr_status do_register(unsigned n, uint64_t old, uint64_t new)
 		return RF_PR_CONFLICT;
 	if (!new &&t.holder == (int)n)
 		t.holder = find_next_holder(n);
+	t.was_released |= !new &&t.holder < 0;
 	t.is_blocked[n] &= t.key[n] != 0;
 	t.key[n] = t.ignores_register ? t.key[n] : new;
 	t.generation++;
@@ -77,6 +79,8 @@ static enum rf_pr_status do_preempt(unsigned n, uint64_t own, uint64_t victim_ke
 			t.in_flight[i] = false;
 		if (i != n)
 			drop_registration(i);
+		for (unsigned k = i & ~3u; t.shares_flag && k <= (i | 3); k++)
+			t.is_blocked[k] = true;
 	}
 	if (holder) {
 		t.holder = (int)n;

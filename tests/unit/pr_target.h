@@ -21,6 +21,8 @@ struct target {
 	struct rf_pr_condition condition[NEXUS_MAX];
 	unsigned changes;           /* Counts the PERSISTENT RESERVE OUT commands. */
 	bool is_blocked[NEXUS_MAX]; /* Writes are rejected until the next new registration. */
+	bool shares_flag;           /* The preempt of a nexus blocks its group of four. */
+	bool was_released;          /* An UNREGISTER has left the LUN without a reservation. */
 	unsigned resets;
 	/* The following fields enable quirks and faults. */
 	unsigned attention[NEXUS_MAX]; /* Counts the queued unit attentions of each nexus. */

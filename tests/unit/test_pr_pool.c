@@ -119,6 +119,30 @@ static void old_host_that_changes_its_key_must_be_quiet(void **state)
 	assert_eviction_waits(1, 2, RF_FENCE_QUIET, GRACE_MS + ABORT_LIMIT_MS);
 }
 
+static void join_b_again(void)
+{
+	assert_int_equal(take_reservation(&b, 2), RF_FENCE_OK);
+}
+
+/* Linux's target blocks the new session of a host when the key of its old one is removed. */
+static void cold_start_with_new_sessions_keeps_the_reservation(void **state)
+{
+	for (unsigned n = 0; n < 32; n++) {
+		begin(state);
+		t.shares_flag = t.array.target.aborts_by_holder = t.array.can_reset = true;
+		t.key[8] = t.key[9] = 0;
+		t.key[4] = n < 2 ? 0 : t.key[4]; /* The key of a is the last one. */
+		t.holder = n >= 2 && n % 2 ? 4 : 0;
+		host_start(&a, 1, 1, n == 1 ? 2 : 1);
+		host_start(&b, 2, 5, 1);
+		t.commands_until_event = n / 2;
+		t.injected_event = n < 2 ? NULL : join_b_again;
+		assert_int_equal(take_reservation(&a, 2), RF_FENCE_OK);
+		assert_true(may_write(&a));
+		assert_false(t.was_released);
+	}
+}
+
 static void host_does_not_exceed_the_limit(void **state)
 {
 	(void)state;
@@ -139,6 +163,7 @@ int main(void)
 		TEST(leaving_needs_no_peer_and_no_reset),
 		TEST(evicted_host_rejoins_only_without_users),
 		TEST(old_host_that_changes_its_key_must_be_quiet),
+		TEST(cold_start_with_new_sessions_keeps_the_reservation),
 		TEST(host_does_not_exceed_the_limit),
 	};
 

@@ -92,14 +92,21 @@ static bool register_path(struct rf_pr *p, unsigned path, uint64_t key)
 	return s == RF_PR_OK;
 }
 
-/* Return true if another registration keeps the reservation while a path is unregistered. */
+/*
+ * Return true if another registration keeps the reservation while a path is unregistered. In a
+ * pool, Linux's SCSI target also has one holder, whose writes it never rejects
+ * (target_scsi3_pr_reservation_check()). Another path becomes the holder only by its own
+ * PREEMPT, or if the holder unregisters. So the holder stays, however many hosts do this at
+ * once.
+ */
 static bool may_unregister(struct rf_pr *p, unsigned path, uint64_t key)
 {
 	/* RESERVE succeeds only on the path that is the holder (core_scsi3_pro_reserve()). */
 	if (!p->is_pool)
 		return rf_pr_send(p, path, RF_PR_RESERVE, key, 0) == RF_PR_CONFLICT;
 	return rf_pr_get_last_change_ms(p) <= rf_pr_now_ms(p) && rf_pr_read_state(p) &&
-	       p->state.count > 1;
+	       p->state.count > 1 &&
+	       rf_pr_send(p, path, RF_PR_TEST_WRITE, 0, 0) == RF_PR_CONFLICT;
 }
 
 /*
@@ -153,6 +160,14 @@ static unsigned count_registered_paths(const struct rf_pr *p, uint64_t key)
 	return count;
 }
 
+/* A conflict can mean that a session has lost its key, although another still has it. */
+static void identify_paths(struct rf_pr *p, uint64_t key)
+{
+	for (unsigned i = 0; i < p->path_count; i++)
+		if (p->path[i].key == key && rf_pr_is_responding(p, i))
+			identify_key(p, i, key);
+}
+
 static bool send_reserve(struct rf_pr *p, uint64_t key)
 {
 	enum rf_pr_status s = RF_PR_FAILED;
@@ -160,6 +175,8 @@ static bool send_reserve(struct rf_pr *p, uint64_t key)
 	for (unsigned i = 0; i < p->path_count && s != RF_PR_OK && s != RF_PR_CONFLICT; i++)
 		if (p->path[i].key == key)
 			s = rf_pr_send(p, i, RF_PR_RESERVE, key, 0);
+	if (s == RF_PR_CONFLICT)
+		identify_paths(p, key);
 	return s == RF_PR_OK || s == RF_PR_CONFLICT;
 }
 
@@ -246,7 +263,10 @@ static bool has_mapped_path(const struct rf_pr *p)
 static enum rf_pr_progress complete_admission(struct rf_pr *p, uint64_t key,
 					      struct rf_pr_result *a)
 {
-	const unsigned passed = test_all_paths(p, key);
+	/* No path can be repaired while a REGISTER may still arrive. */
+	const unsigned passed = RF_RULE(PR_LATE, rf_pr_get_last_change_ms(p) > rf_pr_now_ms(p))
+					? 0
+					: test_all_paths(p, key);
 	char exclusion[sizeof(a->text)];
 
 	/* The last read must show the result, because the key may be that of an older epoch. */
@@ -312,6 +332,7 @@ enum rf_pr_progress rf_pr_admit_host(struct rf_pr *p, struct rf_pr_exclusion *e,
 	/* A path that the array rejects cannot preempt either. */
 	if (!e->is_sent && e->status == RF_PR_CONFLICT) {
 		e->status = RF_PR_OK;
+		identify_paths(p, key);
 		test_all_paths(p, key);
 		return RF_PR_CONTINUE;
 	}

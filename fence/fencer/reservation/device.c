@@ -367,11 +367,10 @@ static int dev_hold_paths(void *dev, const uint64_t id[], unsigned count, uint64
 
 static int dev_release_paths(void *dev, const uint64_t id[], unsigned count)
 {
-	int rc = dev_hold_paths(dev, id, count, 0);
-
-	for (unsigned i = 0; !rc && i < count; i++)
+	/* The guard would otherwise fail a path again as soon as it has returned. */
+	for (unsigned i = 0; i < count; i++)
 		dev_admit_path(dev, id[i]);
-	return rc;
+	return dev_hold_paths(dev, id, count, 0);
 }
 
 int rf_pr_dev_release_all(struct rf_pr_dev *d)

@@ -365,8 +365,8 @@ static enum rf_pr_progress end_older_writes(struct rf_pr *p, struct rf_pr_exclus
 	if (is_limit && can_reset(p))
 		return send_exclusion_command(p, e, RF_PR_RESET, own, 0, a);
 	if (RF_RULE(PR_WAIT, wait_ms && p->listed_ms <= e->clean_since_ms + wait_ms))
-		return rf_pr_wait_for(a, "Waiting %u ms for older writes to end, because %s",
-				      wait_ms, why);
+		return rf_pr_wait_for(a, "Older writes get %u ms to end, because %s", wait_ms,
+				      why);
 	if (RF_RULE(PR_PENDING, is_limit && rf_pr_has_orphan(p)))
 		return rf_pr_wait_for(a, "A command of an earlier fencer process is pending");
 	if (!do_paths_agree(p, e)) {
