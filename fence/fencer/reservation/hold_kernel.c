@@ -26,7 +26,10 @@
 #define SETTLE_POLLS 25u
 #define SETTLE_POLL_US 20000u
 
-/* The file contains each member on one line, but the first has `disk` and `queues`. */
+/*
+ * The file contains each member on one line, but the first has `disk` and `queues`. The daemon
+ * reads the name of the disk and `map_uuid` (withdrawn_paths.c).
+ */
 struct withdrawal {
 	struct rf_pr_blockdev disk;
 	char wwid[ID_BYTES], map_uuid[ID_BYTES]; /* Either can be "". */
@@ -319,7 +322,8 @@ static int forget_withdrawn_path(const struct withdrawal *w, void *ctx)
 
 	if (get_number(&w->disk) != r->path && is_present(&w->disk) > 0 &&
 	    !rf_pr_table_has_path(r->table, get_number(&w->disk)))
-		rf_pr_multipathd_forget(r->map, &(const struct rf_pr_blockdev *){&w->disk}, 1);
+		return rf_pr_multipathd_forget(r->map,
+					       &(const struct rf_pr_blockdev *){&w->disk}, 1);
 	return 0;
 }
 
@@ -335,7 +339,7 @@ static bool is_missing_from(dev_t number, const void *table)
 	return !rf_pr_table_has_path(table, number);
 }
 
-/* Put a path back where it was, because multipathd is absent or does not manage the device. */
+/* Put a path back where it was, because multipathd has not added it. */
 static int restore_by_reload(const struct withdrawal *w, const struct restoration *r)
 {
 	char table[RF_PR_TABLE_BYTES];
@@ -390,18 +394,23 @@ static int return_to_map(const struct withdrawal *w, const struct lun_identity *
 {
 	struct restoration r = {.map = lun->map, .path = get_number(&w->disk)};
 	const bool had_flushes = sends_flushes(r.map);
-	int rc = r.map ? rf_pr_multipath_read_table(r.map, r.table) : 0;
+	int add_rc, rc = r.map ? rf_pr_multipath_read_table(r.map, r.table) : 0;
 
 	if (rc || rf_pr_table_has_path(r.table, r.path))
 		return rc;
-	visit_records(lun, forget_withdrawn_path, &r);
-	rc = rf_pr_multipathd_add(&w->disk);
-	if (rc || !r.map)
-		return rc;
+	add_rc =
+		visit_records(lun, forget_withdrawn_path, &r) ?: rf_pr_multipathd_add(&w->disk);
+	if (!r.map)
+		return add_rc;
+	/*
+	 * All I/O may be waiting for the path, so it also returns if multipathd hangs.
+	 * multipathd adopts the paths that it finds in a table (update_pathvec_from_dm() in
+	 * structs_vec.c).
+	 */
 	rc = rf_pr_multipath_read_table(r.map, r.table) ?: restore_by_reload(w, &r);
 	if (!had_flushes && sends_flushes(r.map))
 		make_up_for_flushes(r.map);
-	return rc;
+	return rc ?: rf_pr_table_has_path(w->table, r.path) ? 0 : add_rc;
 }
 
 static int restore_path(void *host, const struct rf_pr_blockdev *path)

@@ -92,8 +92,8 @@ int rf_pr_multipath_reload(dev_t map)
  * `show map` makes multipathd read the table (show_map_topology() in cli_handlers.c). It then
  * drops a path that has left the table without another reload (ev_remove_path() in main.c).
  */
-void rf_pr_multipathd_forget(dev_t map, const struct rf_pr_blockdev *const path[],
-			     unsigned count)
+int rf_pr_multipathd_forget(dev_t map, const struct rf_pr_blockdev *const path[],
+			    unsigned count)
 {
 	char name[32];
 	int rc;
@@ -102,6 +102,7 @@ void rf_pr_multipathd_forget(dev_t map, const struct rf_pr_blockdev *const path[
 	rc = map ? run_multipathd_command("show", "map", name) : 0;
 	for (unsigned i = 0; !rc && i < count; i++)
 		rc = run_multipathd_command("del", "path", path[i]->name);
+	return rc;
 }
 
 int rf_pr_multipathd_add(const struct rf_pr_blockdev *path)

@@ -36,8 +36,8 @@ int rf_pr_filter_table(const char *table, rf_pr_path_filter keeps, const void *c
 bool rf_pr_table_has_path(const char *table, dev_t number);
 
 /* Make multipathd forget paths that have left the table, if it runs and responds. */
-void rf_pr_multipathd_forget(dev_t map, const struct rf_pr_blockdev *const path[],
-			     unsigned count);
+int rf_pr_multipathd_forget(dev_t map, const struct rf_pr_blockdev *const path[],
+			    unsigned count);
 /* Offer a path to multipathd, if it runs. Success does not mean that it has added the path. */
 int rf_pr_multipathd_add(const struct rf_pr_blockdev *path);
 
