@@ -8,12 +8,14 @@
  * RESERVE OUT rewrites the array's persistent state, and pauses the LUN on some arrays.
  */
 #include <errno.h>
+#include <sys/param.h>
 
 #include "admission.h"
 #include "keys.h"
 #include "ringfence/rule.h"
 
 #define LOCKED_OUT_MS 60000u
+#define GROUP_BACKOFF_MS 5000u
 
 /* Return true if a registration on path `j` may let path `i` write. */
 static bool may_admit(const struct rf_pr *p, unsigned j, unsigned i)
@@ -158,6 +160,12 @@ int rf_pr_begin_holds(struct rf_pr *p)
 	for (unsigned i = 0; i < p->path_count; i++)
 		if (!p->path[i].condition.is_held && needs_hold(p, i))
 			id[count++] = p->path[i].id;
+	/* A hold reloads the table, which would activate the failed paths that may lack the
+	 * key. */
+	for (unsigned i = 0; count && p->key && i < p->path_count; i++)
+		if (p->path[i].condition.is_failed && !p->path[i].condition.is_withdrawn &&
+		    !needs_hold(p, i))
+			id[count++] = p->path[i].id;
 	return count ? p->ops->hold_paths(p->dev, id, count, key) ?: (int)count : 0;
 }
 
@@ -243,6 +251,23 @@ static bool is_locked_out(struct rf_pr *p)
 	return p->rejected_since_ms && p->listed_ms - p->rejected_since_ms > LOCKED_OUT_MS;
 }
 
+/*
+ * A path that cannot be registered now rests, so that the others of its group can return. It
+ * rests longer if one of them works, because each attempt interrupts their I/O.
+ */
+static void register_held_path(struct rf_pr *p, unsigned path)
+{
+	for (unsigned i = 0; i < p->path_count; i++)
+		if (may_admit(p, path, i) && p->path[i].verdict == RF_PR_PASSED &&
+		    !rf_pr_is_test_due(&p->path[i]))
+			p->path[path].backoff_ms =
+				MAX(p->path[path].backoff_ms, GROUP_BACKOFF_MS);
+	if (!is_group_held(p, path) || !rf_pr_is_responding(p, path))
+		rf_pr_back_off(p, &p->path[path]);
+	else if (rf_pr_read_state(p) && may_register_now(p) && needs_key(p, &p->path[path]))
+		rf_pr_repair_path(p, path, p->key);
+}
+
 const char *rf_pr_readmit_paths(struct rf_pr *p)
 {
 	struct rf_pr_result a;
@@ -262,13 +287,11 @@ const char *rf_pr_readmit_paths(struct rf_pr *p)
 	held = rf_pr_begin_holds(p);
 	if (held == -EOPNOTSUPP)
 		return "the array rejects writes from a session that has no multipath device";
-	if (held > 0 && !rf_pr_read_keys(p, &a))
+	if (held && held != -EINPROGRESS && !rf_pr_read_keys(p, &a))
 		return NULL;
-	for (unsigned i = 0; i < p->path_count; i++)
-		if (needs_key(p, &p->path[i]) && is_group_held(p, i) &&
-		    rf_pr_is_responding(p, i) && rf_pr_read_state(p) && may_register_now(p) &&
-		    needs_key(p, &p->path[i]))
-			rf_pr_repair_path(p, i, p->key);
+	for (unsigned i = 0; held != -EINPROGRESS && i < p->path_count; i++)
+		if (needs_key(p, &p->path[i]) && may_register_now(p))
+			register_held_path(p, i);
 	rf_pr_open_paths(p);
 	return NULL;
 }
