@@ -18,6 +18,7 @@
 #include "daemon/lib/sys/fork_server.h"
 #include "fence/fencer/cache/flusher.h"
 #include "fence/fencer/gate/local.h"
+#include "fence/fencer/reservation/hold_command.h"
 #include "fence/fencer/reservation/removal.h"
 #include "driver.h"
 #include "requests.h"
@@ -207,6 +208,7 @@ static void print_fencer_usage(FILE *f)
 	      "  --detach             Remove the gate device given by name= and exit\n"
 	      "  --examine            Test the fence and exit (for driver reservation, give\n"
 	      "                       device=PATH and try=no|STEP)\n"
+	      "  --hold-new           Hold the new path device= if its LUN has a held path\n"
 	      "  --map ACTION NAME [DEVICE]\n"
 	      "                       Create, close or remove the map of a service and exit\n"
 	      "  --release            Remove the volume's reservation and keys, and exit\n"
@@ -290,6 +292,11 @@ static command_fn get_release_command(const struct rf_driver *d)
 	return d == &rf_driver_reservation ? rf_pr_release_command : NULL;
 }
 
+static command_fn get_hold_new_command(const struct rf_driver *d)
+{
+	return d == &rf_driver_reservation ? rf_pr_hold_new_command : NULL;
+}
+
 static const struct manual_command {
 	const char *option;
 	command_fn (*get_handler)(const struct rf_driver *d);
@@ -300,6 +307,7 @@ static const struct manual_command {
 	{"--detach", get_detach_command,
 	 "This fence driver does not create a device, so --detach is not supported"},
 	{"--examine", get_examine_command, "This fence driver does not support --examine"},
+	{"--hold-new", get_hold_new_command, "This fence driver does not support --hold-new"},
 	{"--release", get_release_command, "This fence driver does not support --release"},
 };
 
