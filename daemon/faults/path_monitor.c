@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "daemon/io/helper_client.h"
+#include "daemon/lib/area/withdrawn_paths.h"
 #include "daemon/lib/cache/lun_cache.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/sys/clock.h"
@@ -23,6 +24,8 @@ _Static_assert(RF_DISKS_MAX <= RF_DEVICES_MAX, "A reply must have space for all 
 struct path_reply {
 	struct rf_path_count count[RF_DEVICES_MAX];
 	bool is_device_missing;
+	uint32_t
+		held_devices; /* Number of devices whose only working paths the fencer holds. */
 	uint32_t stalled_lun; /* The index of a pool's LUN whose I/O hangs, plus 1; 0 = none.
 			       */
 };
@@ -92,6 +95,8 @@ static void handle_path_request(struct rf_helper_server *server,
 			reply->count[i] = rf_count_paths("/sys", device, rf_read_map_status);
 		else if (access(name[i], F_OK))
 			reply->is_device_missing = true;
+		reply->held_devices += reply->count[i].total && !reply->count[i].working &&
+				       rf_has_working_withdrawn_path(device);
 		if (is_pool_key(server->ctx, q->key) &&
 		    is_lun_stalled(server->ctx, q->key, i, name[i]))
 			reply->stalled_lun = i + 1;
@@ -129,12 +134,17 @@ void rf_path_state_update(struct rf_path_state *s, const struct rf_path_count *c
 	}
 }
 
-/* A volume may have redundant devices. In a pool, any lock may protect data on any LUN. */
+/*
+ * A volume may have redundant devices. In a pool, any lock may protect data on any LUN. A hold
+ * that has outlasted its epoch may end only with the next one, so it must not prevent that.
+ */
 static bool has_lost_data(const struct volume_state *m, const struct rf_path_state *s,
 			  uint32_t devices)
 {
-	return m->area_state->locks ? s->unreachable_devices > 0
-				    : devices && s->failed_devices == devices;
+	const uint32_t held = m->role == RF_ROLE_ACTIVE ? 0 : path_monitor.reply.held_devices;
+
+	return m->area_state->locks ? s->unreachable_devices > held
+				    : devices && s->failed_devices == devices && !held;
 }
 
 /* Report to the core whether most quorum disks of an area, or the data devices, are lost. */

@@ -8,7 +8,8 @@
 #include <sys/sysmacros.h>
 #include <sys/types.h>
 
-#define RF_PR_STATE_DIR "/run/ringfence-paths"
+#include "daemon/lib/area/withdrawn_paths.h"
+
 /* Marks a multipath device that queues I/O only because of the path guard. */
 #define RF_PR_QUEUEING_MARKER "queueing"
 #define RF_PR_STATE_NAME_BYTES 96u
