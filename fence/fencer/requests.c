@@ -39,14 +39,28 @@ static void remove_request(unsigned i)
 		(queue.count - i) * sizeof(*queue.request));
 }
 
-/* A confirmation replaces a queued one, so that confirmations cannot fill the queue. */
-static void enqueue(const struct rf_fence_request *r)
+static bool repeats(const struct rf_fence_request *r, const struct rf_fence_request *queued)
 {
-	for (unsigned i = 0; r->verb == RF_FENCE_CONFIRM && i < queue.count; i++)
-		if (queue.request[i].verb == RF_FENCE_CONFIRM) {
-			remove_request(i);
-			break;
-		}
+	return r->verb == queued->verb &&
+	       (r->verb == RF_FENCE_CONFIRM ||
+		(r->verb == RF_FENCE_EVICT && r->volume == queued->volume &&
+		 r->epoch == queued->epoch));
+}
+
+/*
+ * Drop a queued request that `r` repeats, so that a slow driver builds up no backlog. The
+ * daemon repeats an EVICT only after its timeout, and no driver has seen the dropped one.
+ */
+static void enqueue(struct rf_fence_request *r)
+{
+	for (unsigned i = 0; i < queue.count; i++) {
+		if (!repeats(r, &queue.request[i]))
+			continue;
+		if (r->verb == RF_FENCE_EVICT)
+			r->evidence |= queue.request[i].evidence & RF_FENCE_FIRST;
+		remove_request(i);
+		break;
+	}
 	queue.request[queue.count++] = *r;
 }
 
@@ -112,7 +126,8 @@ void rf_requests_send_reply(const struct rf_fence_reply *reply)
 
 bool rf_requests_dequeue(struct rf_fence_request *r)
 {
-	receive_request(MSG_DONTWAIT);
+	while (receive_request(MSG_DONTWAIT))
+		;
 	if (!queue.count)
 		return false;
 	*r = queue.request[0];

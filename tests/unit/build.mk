@@ -92,6 +92,7 @@ $(call rf_unit_test,daemon,test_lock_arbiter.c)
 $(call rf_unit_test,daemon,test_control_pool.c control_support.c)
 
 $(call rf_unit_test,fencer,test_reservation_gate.c)
+$(call rf_unit_test,fencer,test_requests.c)
 $(call rf_unit_test,fencer,test_multi_device.c)
 $(call rf_unit_test,fencer,test_flakey.c)
 $(B)/tests/flakey: private LDLIBS += -Wl,--wrap=clock_gettime,--wrap=open
