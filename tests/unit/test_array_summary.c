@@ -46,18 +46,18 @@ static void takeover_waits_only_without_a_trusted_abort(void **state)
 	struct rf_array array = make_tested_array("SCST_BIO", false, true);
 
 	(void)state;
-	assert_int_equal(summarize(&array), GRACE_MS);
-	assert_true(has_finding(DOCTOR_WARN, "another controller"));
+	assert_int_equal(summarize(&array), 30000);
+	assert_true(has_finding(DOCTOR_PASS, "another controller"));
 	array.drain = RF_ARRAY_DRAIN_ABORT;
 	assert_int_equal(summarize(&array), 0);
 	array = make_tested_array("LIO-ORG", false, true);
 	assert_int_equal(summarize(&array), 0);
 	array = make_tested_array("ACME", false, true);
 	assert_int_equal(summarize(&array), GRACE_MS);
-	assert_true(has_finding(DOCTOR_PASS, "waits for the grace period"));
+	assert_true(has_finding(DOCTOR_PASS, "waits 2.0 s"));
 	array = make_tested_array("ACME", false, false);
-	assert_int_equal(summarize(&array), GRACE_MS);
-	assert_true(has_finding(DOCTOR_WARN, "at least 10 s"));
+	assert_int_equal(summarize(&array), 30000);
+	assert_true(has_finding(DOCTOR_PASS, "does not support PREEMPT AND ABORT"));
 }
 
 static void eviction_without_abort_or_reset_waits_30_seconds(void **state)

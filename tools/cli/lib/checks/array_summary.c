@@ -5,7 +5,6 @@
 #include <sys/param.h>
 
 #include "array_test.h"
-#include "daemon/lib/format/timing.h"
 
 #define RETEST_ADVICE                                                                          \
 	"Map an empty LUN of this array to all hosts, and run `ringfence doctor --test-array " \
@@ -106,26 +105,26 @@ static const char *explain_wait(const struct rf_array *array)
 		       : "it is unknown whether an abort on this array covers all writes";
 }
 
+/* The grace period suffices only after an abort that reaches all controllers (rule PR_WAIT). */
+static uint32_t get_wait_ms(const struct rf_array *array, uint32_t grace_ms)
+{
+	return array_lacks_abort(array) ? MAX(grace_ms, RF_ARRAY_ABORT_MS) : grace_ms;
+}
+
 static uint32_t summarize_takeover(struct array_probe *probe, const struct rf_array *array,
 				   uint32_t grace_ms)
 {
-	uint32_t needed_ms = rf_timing_profiles[RF_PROFILE_MULTIPATH].timing.grace_ms;
-	bool is_too_short = array_lacks_abort(array) && grace_ms < needed_ms;
+	const uint32_t wait_ms = get_wait_ms(array, grace_ms);
 	const char *cause = explain_wait(array);
-	char advice[128];
 
 	if (array->test.is_done && array->test.has_abort)
 		array_probe_add(probe, DOCTOR_PASS, "", "The array supports PREEMPT AND ABORT");
 	if (!cause)
 		return 0;
-	snprintf(advice, sizeof(advice),
-		 "Raise it to at least %u s with `ringfence change --grace`", needed_ms / 1000);
-	array_probe_add(probe, is_too_short ? DOCTOR_WARN : DOCTOR_PASS,
-			is_too_short ? advice : "",
-			"A takeover after a failure waits for the grace period of %.1f s, "
-			"because %s",
-			grace_ms / 1000.0, cause);
-	return grace_ms;
+	array_probe_add(probe, DOCTOR_PASS, "",
+			"A takeover after a failure waits %.1f s for older writes, because %s",
+			wait_ms / 1000.0, cause);
+	return wait_ms;
 }
 
 static uint32_t summarize_eviction(struct array_probe *probe, const struct rf_array *array,
@@ -165,8 +164,8 @@ static uint32_t summarize_eviction(struct array_probe *probe, const struct rf_ar
 		array_probe_add(probe, DOCTOR_PASS, "", "An eviction uses PREEMPT AND ABORT%s",
 				array->test.is_done ? "" : " if the array supports it");
 		return 0;
-	} else if (!array_lacks_abort(array)) {
-		wait_ms = grace_ms;
+	} else {
+		wait_ms = get_wait_ms(array, grace_ms);
 	}
 	array_probe_add(probe, *advice ? DOCTOR_WARN : DOCTOR_PASS, advice,
 			"An eviction waits %.1f s for the host's writes, because %s",
