@@ -82,6 +82,8 @@ static void grant_only_adopts(void **state)
 	t.changes = 0;
 	rf_pr_grant(&b.pr, 6, &b.a);
 	assert_int_equal(b.a.result, RF_FENCE_FAILED);
+	assert_true(check_reservation(&b));
+	assert_int_equal(b.a.epoch, 6);
 	t.key[8] = t.key[9] = key(3, 5) & ~RF_PR_UNSETTLED; /* Release 0.4.0 has this key. */
 	t.array.test.answer[RF_ARRAY_EMPTY_WRITE] = RF_ARRAY_REJECTED;
 	host_start(&c, 3, 8, 2);

@@ -55,7 +55,7 @@ static void end_epoch(struct rf_pr *p, uint64_t epoch)
 {
 	p->ended_epoch = MAX(p->ended_epoch, MAX(epoch, rf_pr_key_epoch(p->key)));
 	p->has_ended = true;
-	p->key = 0;
+	p->key = p->refused_epoch = 0;
 	p->ops->fail_queued_io(p->dev);
 }
 
@@ -168,9 +168,15 @@ static bool resume_epoch(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a
 
 void rf_pr_grant(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 {
-	if (!check_epoch_range(epoch, a) || !check_own_epoch(p, epoch, a) ||
-	    (epoch != rf_pr_key_epoch(p->key) && !resume_epoch(p, epoch, a)))
+	if (!check_epoch_range(epoch, a) || !check_own_epoch(p, epoch, a))
 		return;
+	if (epoch != rf_pr_key_epoch(p->key) && !resume_epoch(p, epoch, a)) {
+		/* The daemon would repeat the request forever, unless the check ends the epoch.
+		 */
+		p->refused_epoch = p->is_state_valid ? epoch : 0;
+		return;
+	}
+	p->refused_epoch = 0;
 	if (p->is_read_only)
 		p->ops->set_read_only(p->dev, false);
 	p->is_read_only = p->is_closed = p->is_deferred = false;
@@ -299,6 +305,16 @@ bool rf_pr_monitor(struct rf_pr *p, struct rf_pr_result *a)
 	const bool is_read = rf_pr_read_keys(p, a);
 	const char *reason;
 
+	if (p->refused_epoch) {
+		rf_pr_set_result(
+			a, RF_FENCE_FAILED, ENOENT,
+			"The reservation is lost: the restarted fencer has found no completed "
+			"takeover of this epoch. Check whether the array was restarted without "
+			"APTPL");
+		a->epoch = p->refused_epoch;
+		end_epoch(p, a->epoch);
+		return true;
+	}
 	if (!p->key && p->has_ended)
 		p->ops->fail_queued_io(p->dev);
 	if (!is_read)

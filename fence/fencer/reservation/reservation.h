@@ -95,6 +95,7 @@ struct rf_pr {
 
 	uint64_t key;         /* The key of the epoch for which this host is admitted, or 0. */
 	uint64_t ended_epoch; /* This epoch and all older ones have ended on this host. */
+	uint64_t refused_epoch; /* A GRANT has found no usable key of this epoch, or it is 0. */
 	bool has_ended;    /* This process has ended an epoch, so no GRANT will resume one. */
 	bool is_inherited; /* An earlier fencer process has registered `key`. */
 	bool is_read_only; /* The LUN's read-only flag may be set. */
