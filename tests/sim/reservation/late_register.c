@@ -17,6 +17,14 @@ static void restore_paths(void *host, uint64_t arg)
 			path_restore(p, false);
 }
 
+static void fence_unaware_host(void *host, uint64_t pause)
+{
+	struct host *h = host;
+
+	h->unreadable_until = now + pause + SECOND;
+	supersede(&hosts[(h->number + 1) % mix.hosts], h);
+}
+
 static void pause_before_register(struct host *h)
 {
 	struct host *rival = &hosts[(h->number + 1) % mix.hosts];
@@ -26,12 +34,20 @@ static void pause_before_register(struct host *h)
 	if (is_abort_trusted() && carries_data(last) && one_in(2))
 		stall_write(last, mix.abort_ms * MS - 100 * MS);
 	pause_fencer(h, pause);
-	h->unreadable_until = now + pause + SECOND;
-	supersede(rival, h);
+	fence_unaware_host(h, pause);
 	schedule_event(pause / 2, restore_paths, h, 0);
 	schedule_event(pause - MS, reload_map, h, 0);
 	if (one_in(2))
 		schedule_event(pause + draw_time(5 * MS, 50 * MS), fencer_restart, rival, 0);
+}
+
+/* The command fails at once, and arrives after the host has repeated it and has been fenced. */
+static void delay_register(struct host *h)
+{
+	const uint64_t fenced_in = mix.grace_ms * MS * 9 / 10;
+
+	h->delays_command = true;
+	schedule_event(fenced_in, fence_unaware_host, h, 0);
 }
 
 static bool has_new_epoch(struct host *h)
@@ -56,7 +72,8 @@ void check_late_register(struct host *h)
 	await(has_new_epoch, h, get_recovery_limit(), "begin an epoch without some paths");
 	run_for(SECOND);
 	mix.write_us = 50 * MS;
-	h->before_register = pause_before_register;
+	h->before_register =
+		mix.grace_ms > 700 && one_in(2) ? delay_register : pause_before_register;
 	path_restore(h->path, false);
 	run_for(2 * mix.check_ms * MS);
 	restore_paths(h, 0);

@@ -160,6 +160,11 @@ static void send_attempt(struct path *p, struct attempt *a)
 		if (a->in_transit)
 			schedule_event(MS, on_command_arrival, a, false);
 		schedule_event(o->timeout_us, on_attempt_ended, a, DID_TIME_OUT);
+	} else if (p->host->delays_command && creates_key(o)) {
+		p->host->delays_command = false;
+		a->in_transit = true;
+		schedule_event(mix.grace_ms * MS, on_command_arrival, a, false);
+		schedule_event(MS, on_attempt_ended, a, DID_TRANSPORT_DISRUPTED);
 	} else if (rng_ppm(&sim_rng, get_fault_ppm(o))) {
 		inject_command_fault(a);
 	} else {

@@ -302,6 +302,8 @@ struct host {
 	enum lost_frame { LOSES_NOTHING, LOSES_COMMAND, LOSES_RESPONSE } lost_frame;
 	/* This function is called once, before the next REGISTER that creates a key. */
 	void (*before_register)(struct host *h);
+	bool delays_command; /* The next such REGISTER fails, and arrives as late as possible.
+			      */
 	/* The following fields model the fencer. */
 	void *state; /* This is the driver's private state. */
 	bool waits, is_stopping;
