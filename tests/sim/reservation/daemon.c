@@ -312,6 +312,8 @@ void daemon_handle_reply(struct host *h, const struct rf_fence_reply *r)
 		on_superseded(c, c->turn);
 	else if (r->verb == RF_FENCE_EVICT)
 		handle_failed_eviction(c, r->error);
+	else if (r->verb == RF_FENCE_GRANT && h->user_epoch != c->epoch)
+		end_lease(h); /* The core repeats only a renewal. */
 }
 
 void daemon_lose_requests(struct host *h)

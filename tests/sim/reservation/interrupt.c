@@ -26,7 +26,7 @@ void pause_fencer(struct host *h, uint64_t us)
 }
 
 /* A reboot outlasts the commands and the writes of the host (assumption A8). */
-void power_on(void *host, uint64_t arg)
+static void power_on(void *host, uint64_t arg)
 {
 	struct host *h = host;
 
@@ -44,10 +44,17 @@ void power_on(void *host, uint64_t arg)
 	daemon_start(h);
 }
 
+void plug_in(struct host *h)
+{
+	h->is_unplugged = false;
+	power_on(h, 0);
+}
+
 void power_off(void *host, uint64_t us)
 {
 	struct host *h = host;
 
+	h->is_unplugged |= us == NEVER;
 	if (h->is_off)
 		return;
 	trace("host %u: loses power", h->number + 1);
@@ -74,6 +81,12 @@ void on_rival_claim(void *victim, uint64_t distance)
 		supersede(&hosts[(h->number + distance) % mix.hosts], h);
 }
 
+static void reload_after_pause(void *host, uint64_t arg)
+{
+	if (!is_settled)
+		reload_map(host, arg);
+}
+
 static void restart_rival(void *host, uint64_t arg)
 {
 	if (!faults_have_ended)
@@ -90,7 +103,7 @@ static void interrupt(struct host *h, enum interruption kind)
 	if (one_in(2))
 		schedule_event(draw_time(MS, pause), on_rival_claim, h, 2);
 	if (one_in(2))
-		schedule_event(pause + draw_time(10, 20 * MS), reload_map, h, 0);
+		schedule_event(pause + draw_time(10, 20 * MS), reload_after_pause, h, 0);
 	/* The daemon does not notice the new epoch as soon as the host resumes. */
 	if (!one_in(4))
 		h->unreadable_until = now + pause + draw_time(200 * MS, 4 * SECOND);

@@ -4,8 +4,9 @@
  * paths.c, path_guard.c, multipath.c and the kernel's side of hold.h in
  * fence/fencer/reservation.
  *
- * Only a hold keeps a disk out of the map. A reload activates every other disk, whatever the
- * fencer has asked of multipathd and udev.
+ * A reload activates every disk that is not held, whatever the fencer has asked of multipathd.
+ * It misses only a new disk that udev is still processing (path_discovery() in
+ * libmultipath/discovery.c).
  */
 #include <errno.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 #include "world.h"
 
 #define GUARD_POLL_US (200 * MS)
+#define UDEV_POLL_US (100 * MS)
 #define UDEV_DELAY_US (60 * SECOND)
 
 static uint64_t last_diskseq;
@@ -82,7 +84,7 @@ void reload_map(void *host, uint64_t arg)
 	(void)arg;
 	trace("host %u: its map is reloaded", h->number + 1);
 	for_each_path (p, h)
-		if (!p->is_held && !p->is_offline)
+		if (!p->is_held && !p->is_offline && !p->is_new)
 			activate(p);
 	schedule_event(rng_below(&sim_rng, GUARD_POLL_US), on_guard_poll, h, 0);
 }
@@ -105,11 +107,34 @@ void path_cut(struct path *p)
 	schedule_event(draw_time(100, SECOND), on_session_failure, p, 0);
 }
 
-static void on_udev_event(void *path, uint64_t diskseq)
+/* Follows rf_pr_hold_new_path(). */
+static void hold_new_disk(struct path *disk)
+{
+	for_each_path (p, disk->host)
+		if (!disk->is_held && !disk->is_offline && (p->is_held || p->lost_diskseq)) {
+			trace("host %u: udev holds path %u", p->host->number + 1, disk->minor);
+			disk->held_key = p->is_held ? p->held_key : p->lost_key;
+			disk->is_held = disk->is_withdrawn = true;
+		}
+}
+
+/* Runs one round of the udev helper await-key. */
+static void on_udev_poll(void *path, uint64_t diskseq)
 {
 	struct path *p = path;
+	const bool is_paused = p->host->frozen_until > now;
 
-	if (p->diskseq == diskseq && p->is_new && !p->is_held)
+	if (p->diskseq != diskseq || !p->is_new)
+		return;
+	if (!is_paused && !p->is_ready && !p->was_held_by_udev) {
+		hold_new_disk(p);
+		p->was_held_by_udev = p->is_held;
+	}
+	if (is_paused || (!p->is_ready && p->host->has_guard && now < p->udev_deadline))
+		schedule_event(UDEV_POLL_US, on_udev_poll, p, diskseq);
+	else if (p->is_held)
+		p->is_new = false;
+	else
 		activate(p);
 }
 
@@ -126,8 +151,9 @@ static void replace_disk(struct path *p)
 	p->needs_fail = p->sends_flushes = false;
 	p->host->has_new_disk = true;
 	fencer_wake(p->host);
-	schedule_event(p->host->has_guard ? UDEV_DELAY_US : 10 * MS, on_udev_event, p,
-		       p->diskseq);
+	p->is_ready = p->was_held_by_udev = false;
+	p->udev_deadline = now + UDEV_DELAY_US;
+	schedule_event(draw_time(MS, 20 * MS), on_udev_poll, p, p->diskseq);
 }
 
 void path_restore(void *path, uint64_t is_new_disk)
@@ -365,8 +391,7 @@ void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_watch *w)
 
 		if (!p)
 			continue;
-		if (p->is_new && (w->path[i]->map || !w->lacks_key[i]))
-			schedule_event(10 * MS, on_udev_event, p, p->diskseq);
+		p->is_ready = (w->path[i]->map || !w->lacks_key[i]) && !p->is_withdrawn;
 		if (!w->path[i]->map)
 			continue;
 		p->is_guarded |=
@@ -402,11 +427,8 @@ void rf_pr_guard_admit(struct rf_pr_guard *g, const struct rf_pr_blockdev *disk,
 void guard_exits(struct host *h)
 {
 	h->has_guard = h->guards_sessions = h->is_suspended = false;
-	for_each_path (p, h) {
+	for_each_path (p, h)
 		p->needs_fail = false;
-		if (p->is_new)
-			schedule_event(10 * MS, on_udev_event, p, p->diskseq);
-	}
 }
 
 void rf_pr_guard_destroy(struct rf_pr_guard *g)

@@ -122,7 +122,7 @@ void check_old_host_of_volume(struct host *leader, struct host *next)
 		run_for(10 * MS);
 	downgrade(old);
 	take_over_as_old_host(old, dead);
-	power_on(dead, 0);
+	plug_in(dead);
 	run_for(SECOND);
 	supersede(dead, dead);
 	await(is_active, dead, get_recovery_limit(), "take over from 0.4.0");
@@ -141,7 +141,7 @@ void check_old_evictor_of_pool(struct host *old, struct host *victim)
 	remove_key(old, find_key(old), key);
 	run_for(mix.abort_ms * MS);
 	open_old_epoch(victim->number, ++leases[victim->number].claimed);
-	power_on(victim, 0);
+	plug_in(victim);
 	await(uses_all_paths, victim, get_recovery_limit(), "join beside 0.4.0");
 }
 

@@ -32,7 +32,8 @@ static bool has_key(const struct host *h)
 static bool is_whole(struct host *h)
 {
 	for_each_host (other)
-		if (!uses_all_paths(other) || other->campaign[h->number].phase == EVICTING)
+		if (!uses_all_paths(other) || !other->waits ||
+		    other->campaign[h->number].phase == EVICTING)
 			return false;
 	return true;
 }
@@ -145,6 +146,40 @@ static void leave_one_by_one(void)
 	await_all_hosts(get_recovery_limit());
 }
 
+static void pause_before_unregister(struct host *h)
+{
+	pause_fencer(h, draw_time(10 * MS, 2 * SECOND));
+}
+
+/*
+ * The only one or two hosts with a key reboot, and get new sessions. Linux's target rejects
+ * these when the old keys are removed. The reservation must survive their repair.
+ */
+static void reboot_last_hosts(void)
+{
+	struct host *const first = one_in(2) ? survivor : victim;
+
+	is_settled = false;
+	for_each_host (h)
+		if (h < first || h > survivor) {
+			leave(h);
+			supersede(survivor, h);
+			await(is_evicted, h, get_recovery_limit(), "lose its key");
+		}
+	for (struct host *h = first; h <= survivor; h++) {
+		power_off(h, 0);
+		h->before_unregister = pause_before_unregister;
+		for_each_path (p, h)
+			if (array_has_room())
+				p->nexus = (unsigned)target_login(&lun, h->number, p->group);
+	}
+	for (struct host *h = first; h <= survivor; h++)
+		await(uses_all_paths, h, get_recovery_limit(), "rejoin after a reboot");
+	await_all_hosts(get_recovery_limit());
+	for_each_host (h)
+		h->before_unregister = NULL;
+}
+
 static bool is_evicted_at_last(struct host *h)
 {
 	if (is_evicted(h))
@@ -162,13 +197,12 @@ static void evict_absent_host(void)
 	faults_end();
 	if (!h->is_off && !one_in(8))
 		return;
-	h->stays_out = h->is_unplugged = true;
-	power_off(h, 0);
+	h->stays_out = true;
+	power_off(h, NEVER);
 	outlast_faults();
 	await(uses_all_paths, evictor, 2 * get_recovery_limit(), "join beside a dead host");
 	await(is_evicted_at_last, h, 2 * get_recovery_limit(), "get evicted after its death");
-	h->is_unplugged = false;
-	power_on(h, 0);
+	plug_in(h);
 }
 
 void check_pool(void)
@@ -199,6 +233,8 @@ void check_pool(void)
 	check_flushes(survivor);
 	if (one_in(8))
 		leave_one_by_one();
+	else if (mix.array.is_lio && one_in(4))
+		reboot_last_hosts();
 	if (one_in(8) && !violated)
 		check_old_evictor_of_pool(survivor, victim);
 	else if (one_in(8) && !violated)

@@ -184,6 +184,10 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 		p->host->before_register = NULL;
 		fiber_sleep(0);
 	}
+	if (p->host->before_unregister && !o->in && o->action == OUT_REGISTER && !o->other) {
+		p->host->before_unregister(p->host);
+		fiber_sleep(0);
+	}
 	pass_boundary(is_change(o));
 	a = new_attempt(p, o);
 	/* The descriptor of a disk that was removed in a pause cannot reach the new session. */

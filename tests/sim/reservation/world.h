@@ -152,7 +152,8 @@ void pause_host(struct host *h, uint64_t us);
 void pause_fencer(struct host *h, uint64_t us);
 /* Cuts the power of a host, which boots after `us`, or as soon as its writes have ended. */
 void power_off(void *host, uint64_t us);
-void power_on(void *host, uint64_t arg);
+/* Boots a host that was to stay off for the time NEVER. */
+void plug_in(struct host *h);
 
 /* multipath.c simulates the paths, the multipath device and the holds. */
 
@@ -161,9 +162,12 @@ struct path {
 	unsigned nexus, group;
 	uint32_t minor;
 	uint64_t diskseq;
-	bool cut;          /* The path has lost its session. */
-	bool is_offline;   /* The kernel has detected the loss of the session. */
-	bool is_new;       /* udev delays the event on which multipathd adds the disk. */
+	bool cut;        /* The path has lost its session. */
+	bool is_offline; /* The kernel has detected the loss of the session. */
+	bool is_new;     /* udev delays the event on which multipathd adds the disk. */
+	/* udev waits until the fencer lists the disk as ready, or until the deadline. */
+	bool is_ready, was_held_by_udev;
+	uint64_t udev_deadline;
 	bool is_in_map;    /* The table of the multipath device contains the path. */
 	bool is_failed;    /* The multipath device sends no data to the path. */
 	bool is_guarded;   /* The path guard keeps the path failed. */
@@ -181,7 +185,7 @@ void paths_begin(struct host *h);
 void paths_boot(struct host *h);
 void path_cut(struct path *p);
 void path_restore(void *path, uint64_t is_new_disk);
-/* Loads a new table with every disk that is not held. All its paths are active. */
+/* Loads a new table with every known disk that is not held. All its paths are active. */
 void reload_map(void *host, uint64_t arg);
 void guard_exits(struct host *h);
 
@@ -302,6 +306,7 @@ struct host {
 	enum lost_frame { LOSES_NOTHING, LOSES_COMMAND, LOSES_RESPONSE } lost_frame;
 	/* This function is called once, before the next REGISTER that creates a key. */
 	void (*before_register)(struct host *h);
+	void (*before_unregister)(struct host *h); /* This one is called each time. */
 	bool delays_command; /* The next such REGISTER fails, and arrives as late as possible.
 			      */
 	/* The following fields model the fencer. */
