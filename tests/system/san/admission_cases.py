@@ -49,7 +49,9 @@ def replace_fencer(host: Host) -> None:
 
 def preload_breakpoints(host: Host) -> None:
     """The host must not lead a volume, because the gate closes when its fencer dies."""
-    host.upload(LIBRARY)
+    # An upload would crash a fencer that has mapped the file.
+    if not host.succeeds(f"[ -e {LIBRARY.name} ]"):
+        host.upload(LIBRARY)
     host.run(f"echo /srv/{LIBRARY.name} >/etc/ld.so.preload")
     replace_fencer(host)
 
