@@ -159,6 +159,7 @@ E2E_TESTS := \
 	tests/e2e/pool-admission.sh \
 	tests/e2e/pool-pending-abort.sh \
 	tests/e2e/late-register.sh \
+	tests/e2e/path-holds.sh \
 	tests/e2e/pool-added-lun.sh \
 	tests/e2e/pool-and-volume.sh \
 	tests/e2e/pool-lease.sh \
