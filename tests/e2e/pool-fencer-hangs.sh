@@ -18,7 +18,7 @@ lab_start_pool 1 2
 hold 1
 hold 2
 epoch=$(tool 1 --json status | jq '.volumes[0].epoch')
-fencer=$(pgrep -P "${LAB_DAEMON[1]}" -f ringfence-fencer)
+fencer=$(lab_list_fencers 1)
 expect "eight node IDs need one fencer" [ "$(wc -w <<<"$fencer")" = 1 ]
 
 kill -STOP "$fencer"

@@ -19,7 +19,8 @@ expect_no_fault() {
 	must 30 "the fault clears" lab_status_is 1 '.volumes[0].trouble == null'
 }
 
-LAB_TIMING=(--profile fast --lease 2s)
+# A host that leaves searches all processes of this machine for users of the LUN, within the lease time.
+LAB_TIMING=(--profile fast --lease 8s --in-flight 8s --slot-timeout 8s)
 lab_begin_pool 3 --nodes 4
 lab_use_array 1 2 3
 lab_path 1

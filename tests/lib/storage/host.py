@@ -137,7 +137,8 @@ class StorageHost:
         self.refused: set[tuple[str, str]] = set()  # These commands fail on these LUNs with a hardware error.
         self.trap = ("", "")  # Commands of this name stop "before" or "after" their execution.
         self.trapped: list[Callable[[], None]] = []
-        for name in ("sys/dev/block", "sys/class/block", "sys/block", "files", "run/lock", "lib/ringfence"):
+        for name in ("sys/dev/block", "sys/class/block", "sys/block", "sys/hidden", "files", "run/lock",
+                     "lib/ringfence"):
             (directory / name).mkdir(parents=True)
 
     def pass_trap(self, moment: str, command: Command, proceed: Callable[[], None]) -> None:

@@ -36,11 +36,32 @@ static bool find_host_file(char path[PATH_MAX], const char *name)
 	       !access(path, F_OK);
 }
 
+/*
+ * Return true for a writable loop device in /sys/block. A fencer queries each of them, and
+ * would wait for one that another test has stalled. A hold is read-only.
+ */
+static bool is_writable_loop(const char *name)
+{
+	char path[PATH_MAX], flag = 0;
+	int fd;
+
+	if (strncmp(name, "/sys/block/loop", 15))
+		return false;
+	snprintf(path, sizeof(path), "%s/ro", name);
+	fd = openat(AT_FDCWD, path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	(void)!read(fd, &flag, 1);
+	close(fd);
+	return flag == '0';
+}
+
 /* The product finds the sysfs directory of each block device with this function (block.c). */
 EXPORTED char *realpath(const char *name, char *resolved)
 {
 	char mock[PATH_MAX];
-	const bool is_mocked = !strncmp(name, "/sys/", 5) && find_host_file(mock, name);
+	const bool is_mocked = (!strncmp(name, "/sys/", 5) && find_host_file(mock, name)) ||
+			       (is_writable_loop(name) && find_host_file(mock, "/sys/hidden"));
 
 	return NEXT(realpath)(is_mocked ? mock : name, resolved);
 }
