@@ -34,8 +34,12 @@ check-mutants-reservation: sim-reservation-mutants
 	@$(call rf_record,mutants-reservation,^reserve: mutants killed [1-9]) \
 		build/reserve-mutant/bin/rf-sim-reservation --seeds 1..10000 --jobs 2 --mutants
 
+# A sweep repeats each seed some thousand times.
+rf_sweep = $(call rf_record,sim-reservation/$(1),: seeds=[1-9].* violations=0) \
+	$(B)/bin/rf-sim-reservation --sweep --seeds 1..$(if $(rf_quick),1,4) --jobs 2
+
 check-sim-reservation: $(B)/bin/rf-sim-reservation
 	@$(call rf_simulate,sim-reservation/volume,rf-sim-reservation,6000)
 	@$(call rf_simulate,sim-reservation/pool,rf-sim-reservation,4000) --pool
-	@$(call rf_simulate,sim-reservation/volume-sweep,rf-sim-reservation,20) --sweep
-	@$(call rf_simulate,sim-reservation/pool-sweep,rf-sim-reservation,20) --pool --sweep
+	@$(call rf_sweep,volume-sweep)
+	@$(call rf_sweep,pool-sweep) --pool

@@ -152,6 +152,18 @@ static void take_over_from_queueing_leader(void)
 	leader = old;
 }
 
+/* A leader must notice the loss of its key, even with a fencer that has never seen that key. */
+static void lose_keys_during_restart(void)
+{
+	if (mix.array.aptpl)
+		return;
+	run_for(SECOND);
+	array_restart();
+	fencer_restart(leader, 0);
+	await(is_follower, leader, get_recovery_limit(), "notice the loss of its key");
+	await(has_won_at_last, leader, get_recovery_limit(), "lead after the loss of its key");
+}
+
 void check_volume(void)
 {
 	static void (*const scenarios[])(void) = {check_idle_array,
@@ -160,7 +172,8 @@ void check_volume(void)
 						  take_over_without_path,
 						  take_over_after_timeout,
 						  take_over_after_reboot,
-						  take_over_from_queueing_leader};
+						  take_over_from_queueing_leader,
+						  lose_keys_during_restart};
 	const unsigned count = sizeof(scenarios) / sizeof(*scenarios);
 
 	outlast_faults();
