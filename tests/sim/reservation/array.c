@@ -112,13 +112,11 @@ static bool relies_on_keys(void)
 	return false;
 }
 
-static void on_array_ready(void *who, uint64_t arg)
+static void fail_queued_writes(void *who, uint64_t arg)
 {
 	(void)who, (void)arg;
-	for_each_host (h) {
+	for_each_host (h)
 		discard_queued_writes(h);
-		writers_wake(h);
-	}
 }
 
 /*
@@ -135,5 +133,6 @@ void array_restart(void)
 	if (mix.array.aptpl)
 		return;
 	array_down_until = now + mix.lease_us + mix.grace_ms * MS;
-	schedule_event(array_down_until - now - 1, on_array_ready, NULL, 0);
+	/* A write that has left its queue before this event arrives during the restart. */
+	schedule_event(mix.lease_us, fail_queued_writes, NULL, 0);
 }
