@@ -54,9 +54,9 @@ static const char *timeout_message(const struct client *k)
 		return "Timed out waiting for the quorum disks or for an eviction. Run "
 		       "`ringfence status` to see why.";
 	if (verb == RF_CTL_RELOAD)
-		return "Timed out reading the configuration. Check whether its file system "
-		       "hangs. ringfenced applies the configuration and logs the result when "
-		       "the read completes.";
+		return "Timed out reading the configuration or fencing an added device. Check "
+		       "whether its file system hangs, or the log shows a wait for the array. "
+		       "ringfenced continues the reload, and logs the result.";
 	return "Timed out waiting for this node to release the volume. The release continues "
 	       "in the background. Check it with `ringfence status`.";
 }

@@ -7,10 +7,14 @@
 #define RF_DAEMON_RELOAD_ADDED_DEVICES_H
 
 #include "daemon/lib/sys/helper.h"
+#include "daemon/lib/array/array.h"
 #include "daemon/node/daemon.h"
 
-/* The temporary fencer gets this much time in addition to the grace period. */
-#define RF_ADDED_DEVICES_WAIT_MS 60000u
+/*
+ * The temporary fencer gets this much time in addition to the grace period. On a LUN with an
+ * older key, it can wait for another host's abort and then for its own.
+ */
+#define RF_ADDED_DEVICES_WAIT_MS (3 * RF_ARRAY_ABORT_MS)
 
 /*
  * Take over the fencer with the socket fd[0]. When it has finished, the socket fd[1] receives
