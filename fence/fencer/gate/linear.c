@@ -123,7 +123,10 @@ static void linear_serve(void *state, const struct rf_fence_request *request,
 
 	(void)request;
 	for (int i = 0; i < count; i++) {
-		r = close_listed_map(directory, file[i]->d_name, end_ms, reply) ?: r;
+		const int closed = close_listed_map(directory, file[i]->d_name, end_ms, reply);
+
+		if (closed)
+			r = closed;
 		free(file[i]);
 	}
 	free(file);
@@ -133,7 +136,7 @@ static void linear_serve(void *state, const struct rf_fence_request *request,
 
 static int linear_start(void **state, char *const *params, char *err, size_t err_bytes)
 {
-	const char *directory = NULL;
+	const char *directory = "";
 	struct rf_param table[] = {{.key = "map", .path = &directory, .required = true},
 				   {.key = NULL}};
 	int rc = rf_params_parse("reservation", table, NULL, params, err, err_bytes);

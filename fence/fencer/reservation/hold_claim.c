@@ -36,6 +36,7 @@ static int open_loop(unsigned loop)
 
 	snprintf(name, sizeof(name), "/dev/loop%u", loop);
 	fd = open(name, O_RDONLY | O_CLOEXEC);
+	/* cppcheck-suppress resourceLeak ; the caller closes the descriptor. */
 	return fd < 0 ? -errno : fd;
 }
 

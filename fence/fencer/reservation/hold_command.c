@@ -15,7 +15,7 @@
 int rf_pr_hold_new_command(char *const *params, struct rf_fence_reply *reply)
 {
 	struct rf_pr_blockdev path[RF_PR_PATHS_MAX];
-	const char *device = NULL;
+	const char *device = "";
 	struct rf_param table[] = {{.key = "device", .path = &device, .required = true},
 				   {.key = NULL}};
 	struct stat st;

@@ -32,8 +32,12 @@ static void apply_holds(void *arg)
 		path[i] = &h->path[i];
 	if (h->key)
 		rc = rf_pr_hold_paths(&rf_pr_kernel_holds, path, h->count, h->key);
-	for (unsigned i = 0; !h->key && i < h->count; i++)
-		rc = rf_pr_release_hold(&rf_pr_kernel_holds, path[i]) ?: rc;
+	for (unsigned i = 0; !h->key && i < h->count; i++) {
+		const int released = rf_pr_release_hold(&rf_pr_kernel_holds, path[i]);
+
+		if (released)
+			rc = released;
+	}
 	if (rc && rc != h->result)
 		fprintf(stderr,
 			"ringfence-fencer: %s: Failed to %s the path: %s. The fencer keeps "
