@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 
 from arrays import PORTALS
-from clusters import RECOVERY_S, Cluster, Pool, Trial, expect_no_disruption
+from clusters import RECOVERY_S, Cluster, Pool, Trial, expect_no_disruption, stop_daemon
 from lab import BUILD, PATH1, PATH2, A, B, Host, in_parallel, read_medium, require, wait_until
 
 LIBRARY = BUILD / "lib/rf-breakpoints.so"
@@ -179,14 +179,11 @@ def resume_hold(cluster: Cluster, host: Host, before: Breakpoint) -> None:
 def kill_holding_fencer(trial: Trial) -> str:
     """A fencer is killed after a late REGISTER, and multipathd reloads the map. In a pool, it also dies before."""
     cluster, host, survivor = trial.cluster, trial.other, trial.active
-    daemon = "$(systemctl show -P MainPID ringfenced)"
     with stop_before_register(trial, set_session) as before, write_below_fence(cluster, host) as offset, \
             Breakpoint(host, "after", REGISTER) as after:
         if isinstance(cluster, Pool):
             resume_hold(cluster, host, before)
-        # A stopped daemon loses its epoch, and starts no other fencer.
-        host.run(f"systemctl service-watchdogs no && kill -STOP {daemon}")
-        try:
+        with stop_daemon(host):
             cluster.wait_for_failover(survivor)
             block = read_medium(offset, BLOCK_BYTES)
             with expect_no_stale_write(survivor, offset):
@@ -195,7 +192,5 @@ def kill_holding_fencer(trial: Trial) -> str:
                 force_paths_into_map(host)
             require_held(cluster, host)
             require(not host.succeeds(LIST_FENCERS), "Another fencer has started.")
-        finally:
-            host.run(f"kill -CONT {daemon} && systemctl service-watchdogs yes")
     wait_for_recovery(cluster, host, offset, block)
     return "the registered path stayed out of the map without a fencer, and the medium did not change"

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from admission_cases import add_late_path, kill_holding_fencer, pause_before_register
 from arrays import PORTALS, AluaLio, FibreChannel, Lio, Nvmet, Tgt
-from clusters import CANARY_BYTES, RECOVERY_S, Pool, Trial, Volume, expect_no_disruption
+from clusters import CANARY_BYTES, RECOVERY_S, Pool, Trial, Volume, expect_no_disruption, stop_daemon
 from lab import PATH1, PATH2, A, B, Host, in_parallel, read_medium, require, wait_until
 from wire import CHANGES, FCP_CDB, FCP_COMMAND, FCP_EXCHANGE, FCP_RESPONSE, FULL_STATUS, WRITES, drop_frames
 
@@ -273,12 +273,11 @@ def return_removed_devices(trial: Trial) -> str:
     return return_fabric(trial, True)
 
 
-def move_with_lost_frame(trial: Trial, rules: str) -> str:
-    """libfc detects the loss before the timeout (fc_fcp_rec_resp()), so only the simulator covers PR_SLOW_ABORT."""
+def fail_over_with_lost_frame(trial: Trial, rules: str) -> str:
+    """libfc detects the loss before the timeout (fc_fcp_rec_resp()), so only the simulator covers a slow abort."""
     start = time.monotonic()
-    with drop_frames(f"{rules} limit rate 1/hour burst 1 packets"):
-        trial.active.attempt("ringfence move data")
-        trial.cluster.client.wait_for_write(timeout=RECOVERY_S)
+    with drop_frames(f"{rules} limit rate 1/hour burst 1 packets"), stop_daemon(trial.active):
+        trial.cluster.wait_for_failover(trial.other)
     outage = trial.cluster.client.find_longest_gap(start)
     require(outage < RECOVERY_S, f"The outage lasted {outage:.0f} s.")
     return f"outage of {outage:.0f} s"
@@ -286,14 +285,14 @@ def move_with_lost_frame(trial: Trial, rules: str) -> str:
 
 def lose_abort(trial: Trial) -> str:
     """The frame with the PREEMPT AND ABORT of a takeover is lost."""
-    return move_with_lost_frame(trial, PREEMPT_AND_ABORT)
+    return fail_over_with_lost_frame(trial, PREEMPT_AND_ABORT)
 
 
 def lose_response(trial: Trial) -> str:
     """The array executes the PREEMPT AND ABORT of a takeover, but its response is lost."""
     since = trial.other.run("date +%s").strip()
-    remark = move_with_lost_frame(trial, f"{PREEMPT_AND_ABORT} add @exchanges {{ {FCP_EXCHANGE} }}; "
-                                  f'oifname "{trial.other.name}*" {FCP_RESPONSE} {FCP_EXCHANGE} @exchanges')
+    remark = fail_over_with_lost_frame(trial, f"{PREEMPT_AND_ABORT} add @exchanges {{ {FCP_EXCHANGE} }}; "
+                                       f'oifname "{trial.other.name}*" {FCP_RESPONSE} {FCP_EXCHANGE} @exchanges')
     trial.other.run(f"journalctl -u ringfenced --since @{since} | grep 'PREEMPT AND ABORT failed'")
     return remark
 

@@ -221,3 +221,14 @@ def expect_no_disruption(cluster: Cluster) -> Iterator[None]:
     changes = [f"{what} changed from {before[what]} to {value}" for what, value in cluster.read_state().items()
                if value != before[what]]
     require(not changes, f"The service was disrupted: {'; '.join(changes)}.")
+
+
+@contextmanager
+def stop_daemon(host: Host) -> Iterator[None]:
+    """A stopped daemon loses its epoch without a drain, and starts no other fencer."""
+    daemon = host.run("systemctl service-watchdogs no && systemctl show -P MainPID ringfenced").strip()
+    host.run(f"kill -STOP {daemon}")
+    try:
+        yield
+    finally:
+        host.run(f"kill -CONT {daemon} && systemctl service-watchdogs yes")
