@@ -8,9 +8,7 @@
  * and still return an error, so each step begins with a read of the keys.
  */
 #include <errno.h>
-#include <inttypes.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "admission.h"
 #include "drain.h"
@@ -19,137 +17,6 @@
 #include "ringfence/rule.h"
 
 #define BRIEF_BACKOFF_MS 400u
-
-bool rf_pr_is_responding(struct rf_pr *p, unsigned path)
-{
-	const struct rf_pr_path *w = &p->path[path];
-	struct rf_pr_state state;
-
-	if (w->condition.is_offline || w->is_pending || rf_pr_now_ms(p) < w->retry_ms)
-		return false;
-	return path == p->preferred_path || rf_pr_read_path(p, path, &state) == RF_PR_OK;
-}
-
-bool rf_pr_is_test_due(const struct rf_pr_path *w)
-{
-	return w->verdict == RF_PR_UNTESTED || w->is_test_due ||
-	       w->verdict_events != w->condition.events;
-}
-
-/* Some arrays report a reservation conflict as an unspecific error. */
-static bool is_refusal(enum rf_pr_status s)
-{
-	return s == RF_PR_CONFLICT || s == RF_PR_AMBIGUOUS;
-}
-
-/* A REGISTER that replaces a key with itself succeeds only on a path that has this key. */
-static enum rf_pr_status identify_key(struct rf_pr *p, unsigned path, uint64_t key)
-{
-	return rf_pr_send(p, path, RF_PR_REGISTER, key, key);
-}
-
-void rf_pr_test_path(struct rf_pr *p, unsigned path, uint64_t key)
-{
-	struct rf_pr_path *w = &p->path[path];
-	const bool can_write = RF_RULE(PR_TEST_WRITE, !w->condition.is_passive);
-	const bool is_identified = w->key == key && w->key_events == w->condition.events;
-	enum rf_pr_status s = RF_PR_OK;
-
-	if (!is_identified && !(can_write && rf_pr_trusts_test_write(p)))
-		s = identify_key(p, path, key);
-	if (s == RF_PR_CONFLICT || (s == RF_PR_AMBIGUOUS && w->verdict != RF_PR_PASSED))
-		rf_pr_set_verdict(p, w, RF_PR_REJECTED);
-	else if (s != RF_PR_OK)
-		rf_pr_back_off(p, w);
-	else if (can_write)
-		rf_pr_send(p, path, RF_PR_TEST_WRITE, 0, 0);
-	else
-		rf_pr_set_verdict(p, w, RF_PR_PASSED);
-}
-
-/*
- * Give a path `key`, in place of an older key of this host if it has one. A reservation of the
- * older key passes to the new key. Return true on success.
- */
-static bool register_path(struct rf_pr *p, unsigned path, uint64_t key)
-{
-	const uint64_t known = p->path[path].key;
-	const uint64_t first = known != key && rf_pr_is_listed(p, known) ? known : 0;
-	enum rf_pr_status s = rf_pr_send(p, path, RF_PR_REGISTER, first, key);
-
-	for (unsigned i = 0; is_refusal(s) && i < p->state.count; i++) {
-		uint64_t listed = p->state.key[i];
-
-		if (listed != first && listed != key && rf_pr_may_be_own_key(p, listed) &&
-		    rf_pr_find_key(&p->state, listed) == i)
-			s = rf_pr_send(p, path, RF_PR_REGISTER, listed, key);
-	}
-	if (is_refusal(s) && first)
-		s = rf_pr_send(p, path, RF_PR_REGISTER, 0, key);
-	/* An earlier REGISTER may have taken effect although it returned an error. */
-	if (is_refusal(s))
-		s = identify_key(p, path, key);
-	return s == RF_PR_OK;
-}
-
-/*
- * Return true if another registration keeps the reservation while a path is unregistered. In a
- * pool, Linux's SCSI target also has one holder, whose writes it never rejects
- * (target_scsi3_pr_reservation_check()). Another path becomes the holder only by its own
- * PREEMPT, or if the holder unregisters. So the holder stays, however many hosts do this at
- * once.
- */
-static bool may_unregister(struct rf_pr *p, unsigned path, uint64_t key)
-{
-	/* RESERVE succeeds only on the path that is the holder (core_scsi3_pro_reserve()). */
-	if (!p->is_pool)
-		return rf_pr_send(p, path, RF_PR_RESERVE, key, 0) == RF_PR_CONFLICT;
-	return rf_pr_get_last_change_ms(p) <= rf_pr_now_ms(p) && rf_pr_read_state(p) &&
-	       p->state.count > 1 &&
-	       rf_pr_send(p, path, RF_PR_TEST_WRITE, 0, 0) == RF_PR_CONFLICT;
-}
-
-/*
- * Linux's SCSI target has one flag that admits all sessions of an initiator on a portal group.
- * The removal of any of their keys clears it, and only a new registration sets it
- * (DEF_PR_REG_ACTIVE in drivers/target/target_core_pr.c). A rejected path can thus have the
- * key.
- */
-void rf_pr_repair_path(struct rf_pr *p, unsigned path, uint64_t key)
-{
-	struct rf_pr_path *w = &p->path[path];
-	bool is_unregistered = w->key != key || is_refusal(identify_key(p, path, key));
-
-	if (!is_unregistered && !w->is_pending &&
-	    !RF_RULE(PR_KEEP, !may_unregister(p, path, key))) {
-		for (unsigned i = 0; i < p->path_count; i++)
-			p->path[i].is_test_due = true;
-		is_unregistered = rf_pr_send(p, path, RF_PR_REGISTER, key, 0) == RF_PR_OK;
-	}
-	if (is_unregistered)
-		register_path(p, path, key);
-	w->verdict = RF_PR_UNTESTED;
-	if (w->key == key && !w->is_pending)
-		rf_pr_test_path(p, path, key);
-	if (w->verdict != RF_PR_PASSED)
-		rf_pr_back_off(p, w);
-}
-
-uint64_t rf_pr_get_last_change_ms(const struct rf_pr *p)
-{
-	uint64_t last_ms = MAX(p->orphan_ms, p->vanished_ms);
-
-	for (const struct rf_pr_path *w = p->path; w < p->path + p->path_count; w++)
-		last_ms = MAX(last_ms, rf_pr_is_changing(w) ? UINT64_MAX : w->changed_ms);
-	return last_ms;
-}
-
-void rf_pr_forget_changes(struct rf_pr *p)
-{
-	p->orphan_ms = p->vanished_ms = 0;
-	for (unsigned i = 0; i < p->path_count; i++)
-		p->path[i].changed_ms = 0;
-}
 
 static unsigned count_registered_paths(const struct rf_pr *p, uint64_t key)
 {
@@ -165,7 +32,7 @@ static void identify_paths(struct rf_pr *p, uint64_t key)
 {
 	for (unsigned i = 0; i < p->path_count; i++)
 		if (p->path[i].key == key && rf_pr_is_responding(p, i))
-			identify_key(p, i, key);
+			rf_pr_identify_key(p, i, key);
 }
 
 static bool send_reserve(struct rf_pr *p, uint64_t key)
@@ -216,7 +83,7 @@ static enum rf_pr_progress register_host(struct rf_pr *p, struct rf_pr_exclusion
 	e->has_acted = true;
 	for (unsigned i = 0; i < p->path_count; i++) {
 		p->path[i].verdict = RF_PR_UNTESTED;
-		if (rf_pr_is_responding(p, i) && !register_path(p, i, key))
+		if (rf_pr_is_responding(p, i) && !rf_pr_register_path(p, i, key))
 			rf_pr_back_off(p, &p->path[i]);
 	}
 	if (count_registered_paths(p, key)) {

@@ -3,24 +3,11 @@
 #ifndef RF_FENCE_FENCER_RESERVATION_ADMISSION_H
 #define RF_FENCE_FENCER_RESERVATION_ADMISSION_H
 
-#include "commands.h"
+#include "registration.h"
 
 /* Take one step to admit this host for the epoch of `e`. After success, p->key is set. */
 enum rf_pr_progress rf_pr_admit_host(struct rf_pr *p, struct rf_pr_exclusion *e,
 				     struct rf_pr_result *a);
-/* Return true if a path may get a command: it answers a read, and is not resting. */
-bool rf_pr_is_responding(struct rf_pr *p, unsigned path);
-/* Return true if the verdict of a path is missing or outdated. */
-bool rf_pr_is_test_due(const struct rf_pr_path *w);
-/* Find out whether the array accepts writes on a path. This creates no registration. */
-void rf_pr_test_path(struct rf_pr *p, unsigned path, uint64_t key);
-/* Register a rejected path and test it again. No path that this admits may carry data. */
-void rf_pr_repair_path(struct rf_pr *p, unsigned path, uint64_t key);
-/* Return the last time at which a REGISTER of this host may execute, or UINT64_MAX. */
-uint64_t rf_pr_get_last_change_ms(const struct rf_pr *p);
-
-/* Record that no successor can miss a REGISTER that this host has sent so far. */
-void rf_pr_forget_changes(struct rf_pr *p);
 
 /*
  * Test the paths that have had an event, and register those that the array rejects. Return

@@ -75,15 +75,6 @@ void rf_pr_dev_expect_new_path(struct rf_pr_dev *d)
 	d->new_path_until_ms = dev_now_ms(NULL) + NEW_PATH_WINDOW_MS;
 }
 
-void rf_pr_dev_free_path(void *arg)
-{
-	struct rf_pr_dev_path *p = arg;
-
-	if (p->fd >= 0)
-		close(p->fd);
-	free(p);
-}
-
 /*
  * Release a path without blocking. Its worker frees it after any pending command has completed.
  */
@@ -106,19 +97,6 @@ void rf_pr_dev_free(struct rf_pr_dev *d)
 	if (d->probe)
 		rf_pr_queue_probe_destroy(d->probe);
 	free(d);
-}
-
-static uint64_t get_path_id(const struct rf_pr_blockdev *n)
-{
-	return n->diskseq << 32 ^ (uint64_t)makedev(n->major, n->minor);
-}
-
-struct rf_pr_dev_path *rf_pr_dev_find_path(const struct rf_pr_dev *d, uint64_t id)
-{
-	for (unsigned i = 0; i < d->path_count; i++)
-		if (get_path_id(&d->path[i]->blockdev) == id)
-			return d->path[i];
-	return NULL;
 }
 
 /*
@@ -184,7 +162,7 @@ static int list_device_members(struct rf_pr_dev *d, struct rf_pr_blockdev node[R
 	r = rf_pr_find_blockdevs("/sys", major(st.st_rdev), minor(st.st_rdev), node, err,
 				 err_bytes);
 	for (int i = 0; i < r; i++)
-		if (!rf_pr_dev_find_path(d, get_path_id(&node[i])))
+		if (!rf_pr_dev_find_path(d, rf_pr_get_path_id(&node[i])))
 			d->described_ms = 0;
 	describe_array(d, st.st_rdev);
 	if (r > 0)
@@ -311,7 +289,7 @@ static int dev_list_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, si
 		return found;
 	d->sent++; /* A read that began before this listing is outdated. */
 	for (int i = 0; i < found; i++) {
-		struct rf_pr_dev_path *p = rf_pr_dev_find_path(d, get_path_id(&node[i]));
+		struct rf_pr_dev_path *p = rf_pr_dev_find_path(d, rf_pr_get_path_id(&node[i]));
 
 		p = p ? p : create_path(d, &node[i]);
 		if (!p)
@@ -323,7 +301,7 @@ static int dev_list_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, si
 	}
 	n = drop_missing_paths(d, current, n);
 	for (unsigned i = 0; i < n; i++)
-		id[i] = get_path_id(&current[i]->blockdev);
+		id[i] = rf_pr_get_path_id(&current[i]->blockdev);
 	memcpy(d->path, current, sizeof(current));
 	d->path_count = n;
 	return (int)n;
@@ -362,6 +340,9 @@ static int dev_hold_paths(void *dev, const uint64_t id[], unsigned count, uint64
 		path[i] = *rf_pr_dev_get_blockdev(d, id[i]);
 		path[i].map = d->map;
 	}
+	/* The group of a hold includes the disks of the LUN that are in no map. */
+	if (key)
+		rf_pr_dev_expect_new_path(d);
 	return d->map ? change_holds(d, path, count, key) : -EOPNOTSUPP;
 }
 
@@ -380,7 +361,7 @@ int rf_pr_dev_release_all(struct rf_pr_dev *d)
 
 	for (unsigned i = 0; i < d->path_count; i++)
 		if (d->path[i]->condition.is_withdrawn)
-			id[count++] = get_path_id(&d->path[i]->blockdev);
+			id[count++] = rf_pr_get_path_id(&d->path[i]->blockdev);
 	return count ? dev_release_paths(d, id, count) : 0;
 }
 

@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/sysmacros.h>
 
 #include "ops.h"
 #include "parse.h"
@@ -85,8 +86,20 @@ struct rf_pr_dev {
 	bool loses_keys;                 /* See rf_pr_dev_loses_keys(). */
 };
 
+static inline uint64_t rf_pr_get_path_id(const struct rf_pr_blockdev *n)
+{
+	return n->diskseq << 32 ^ (uint64_t)makedev(n->major, n->minor);
+}
+
 /* Return the listed path with this ID, or NULL. */
-struct rf_pr_dev_path *rf_pr_dev_find_path(const struct rf_pr_dev *d, uint64_t id);
+static inline struct rf_pr_dev_path *rf_pr_dev_find_path(const struct rf_pr_dev *d, uint64_t id)
+{
+	for (unsigned i = 0; i < d->path_count; i++)
+		if (rf_pr_get_path_id(&d->path[i]->blockdev) == id)
+			return d->path[i];
+	return NULL;
+}
+
 void rf_pr_dev_free_path(void *arg);
 bool rf_pr_dev_is_path_idle(const struct rf_pr_dev_path *p);
 /* These three functions implement the operations of struct rf_pr_ops with the same names. */

@@ -6,6 +6,9 @@
  * for as long as the transport tries to recover the session. The caller waits for a read only
  * briefly if another path is available.
  */
+#include <stdlib.h>
+#include <unistd.h>
+
 #include "caching.h"
 #include "daemon/lib/sys/clock.h"
 #include "device.h"
@@ -17,6 +20,15 @@
 #define COMMAND_WAIT_MS 7000u
 /* A waiting request checks for a more urgent request at this interval. */
 #define URGENT_MS 50u
+
+void rf_pr_dev_free_path(void *arg)
+{
+	struct rf_pr_dev_path *p = arg;
+
+	if (p->fd >= 0)
+		close(p->fd);
+	free(p);
+}
 
 bool rf_pr_dev_is_path_idle(const struct rf_pr_dev_path *p)
 {

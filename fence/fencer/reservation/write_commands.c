@@ -16,6 +16,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "device.h"
 #include "write_commands.h"
 
 #define TIMEOUT_MS 30000u
@@ -121,7 +122,7 @@ static enum rf_pr_status send_nvme_write(int fd, const struct rf_pr_write_form *
 
 const char *rf_pr_get_path_name(void *dev, uint64_t path)
 {
-	return rf_pr_dev_get_blockdev(dev, path)->name;
+	return rf_pr_dev_find_path(dev, path)->blockdev.name;
 }
 
 static int open_path(const char *name, int flags)
