@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from admission_cases import add_late_path, kill_holding_fencer, pause_before_register
-from arrays import PORTALS, AluaLio, FibreChannel, Lio, Nvmet, Tgt
+from arrays import PORTALS, AluaLio, FibreChannel, Lio, Tgt
 from clusters import CANARY_BYTES, RECOVERY_S, Pool, Trial, Volume, expect_no_disruption, stop_daemon
 from lab import PATH1, PATH2, A, B, Host, in_parallel, read_medium, require, wait_until
 from wire import CHANGES, FCP_CDB, FCP_COMMAND, FCP_EXCHANGE, FCP_RESPONSE, FULL_STATUS, WRITES, drop_frames
@@ -363,7 +363,8 @@ CASES = {
     "late-register": Case(pause_before_register, array=AluaLio),
     "path": Case(repair_paths),
     "stall": Case(stall_array),
-    "reconnect": Case(reconnect_all_paths, exceptions=(FibreChannel, Nvmet)),
+    # On tgt, the fencer lets sessions fail after a second, so the host loses its quorum disk and hands the volume over.
+    "reconnect": Case(reconnect_all_paths, array=Lio, exceptions=(FibreChannel,)),
     "alua": Case(fail_controller_over, array=AluaLio),
     "fabric-kept": Case(return_kept_devices, array=FibreChannel),
     "fabric-gone": Case(return_removed_devices, array=FibreChannel),
