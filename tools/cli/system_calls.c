@@ -9,6 +9,7 @@
 #include "daemon/service/stop/shutdown.h"
 #include "daemon/service/stop/writeback.h"
 #include "daemon/lib/sys/helper.h"
+#include "daemon/lib/sys/process.h"
 #include "daemon/lib/sys/program.h"
 #include "system_calls.h"
 #include "tools/common/control_client.h"
@@ -94,8 +95,9 @@ static int stop_shutdown_programs(void)
 static int run_map_command(char **argv)
 {
 	const char *fencer = rf_helper_path("ringfence-fencer");
+	char *const command[] = {(char *)fencer, "--map", argv[0], argv[1], argv[2], NULL};
 
-	execlp(fencer, fencer, "--map", argv[0], argv[1], argv[2], NULL);
+	rf_exec(fencer, command);
 	return fail(EXIT_NOT_RUN, "Failed to run %s: %m", fencer);
 }
 
