@@ -6,7 +6,7 @@ from contextlib import ExitStack, contextmanager
 
 from arrays import PORTALS
 from clusters import RECOVERY_S, Cluster, Pool, Trial, expect_no_disruption, stop_daemon
-from lab import BUILD, PATH1, PATH2, A, B, Host, in_parallel, read_medium, require, wait_until
+from lab import BUILD, PATH1, PATH2, A, B, Host, read_medium, require, wait_until
 
 LIBRARY = BUILD / "lib/rf-breakpoints.so"
 # These are service actions of PERSISTENT RESERVE OUT.
@@ -65,7 +65,8 @@ def stop_before_register(trial: Trial, set_path: Callable[[Host, int, bool], Non
     """Give the other host a new key without its optimized path, and restore that path. Yield when it is held."""
     cluster, host = trial.cluster, trial.other
     with ExitStack() as cleanup:
-        cleanup.callback(in_parallel, lambda each: each.run("rm -f /etc/ld.so.preload"), (A, B))
+        for each in (A, B):
+            cleanup.callback(each.run, "rm -f /etc/ld.so.preload")
         set_path(host, PATH1, False)
         try:
             preload_breakpoints(host)

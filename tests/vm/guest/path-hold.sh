@@ -9,8 +9,9 @@ until_true 20000 test -b /dev/sda -a -b /dev/sdb || { not_ok "no LUN with two pa
 mkdir -p /run
 MAP=/dev/dm-0
 
+# shellcheck disable=SC2046 # one argument for each disk
 call() { rf-path-hold "$1" $MAP $(shift; for disk; do echo "/dev/$disk"; done) 2>&1 || echo "status $?"; }
-members() { ls /sys/block/dm-0/slaves | xargs; }
+members() { (cd /sys/block/dm-0/slaves && for disk in *; do [ ! -e "$disk" ] || echo "$disk"; done) | xargs; }
 table() { dmsetup table mpatha; }
 write_block() { dd if=/dev/zero of=$MAP bs=4096 count=1 oflag=direct 2>/dev/null; }
 count_loops() { ls -d /sys/block/loop*/loop 2>/dev/null | wc -l; }
