@@ -50,19 +50,24 @@ void rf_evidence_learn(const struct rf_core *c, struct volume *v, const uint8_t 
 	}
 }
 
-/* Return true if `known` is the epoch before this node's, and covered the same devices. */
-static bool is_predecessor(const struct volume *v, const struct declared_epoch *known)
+static bool has_same_devices(const struct volume *v, const struct declared_epoch *known)
 {
 	const struct rf_fence_identity *own = &v->local.fence.id, *other = &known->fence;
 
+	return !RF_RULE(EVIDENCE_DEVICES, !own->device_count || !other->device_count ||
+						  own->server || other->server ||
+						  rf_fence_devices_differ(own, other));
+}
+
+/* Return true if `known` is the epoch before this node's, and covered the same devices. */
+static bool is_predecessor(const struct volume *v, const struct declared_epoch *known)
+{
 	rf_assert(v->leadership.epoch);
 	if (v->leadership.epoch == 1)
 		return true;
 	return known->epoch &&
 	       !RF_RULE(EVIDENCE_FOLLOWS, known->epoch + 1 != v->leadership.epoch) &&
-	       !RF_RULE(EVIDENCE_DEVICES, !own->device_count || !other->device_count ||
-						  own->server || other->server ||
-						  rf_fence_devices_differ(own, other));
+	       has_same_devices(v, known);
 }
 
 void rf_evidence_send_evict(struct rf_core *c, struct volume *v, bool is_quiet)
@@ -73,7 +78,8 @@ void rf_evidence_send_evict(struct rf_core *c, struct volume *v, bool is_quiet)
 	rf_assert(v->role == RF_ROLE_EXCLUDING);
 	rf_assert(known->requested_epoch <= v->leadership.epoch);
 	if (uses_reservations(v)) {
-		evidence |= rf_fenced_below(v) << RF_FENCE_OPENED_SHIFT;
+		if (has_same_devices(v, &known->opened))
+			evidence |= known->opened.epoch << RF_FENCE_OPENED_SHIFT;
 		if (!RF_RULE(EVIDENCE_FIRST, known->requested_epoch == v->leadership.epoch))
 			evidence |= RF_FENCE_FIRST;
 		if (is_predecessor(v, &known->opened))

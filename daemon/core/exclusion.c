@@ -422,6 +422,9 @@ static void request_eviction(struct rf_core *c, struct volume *v)
 	if (!(v->local.can & RF_FENCE_CAN_EVICT) || v->exclusion.evicting ||
 	    v->exclusion.evicted || c->now < v->exclusion.evict_retry_ns)
 		return;
+	/* The fence is not silent while its request waits for a flush. */
+	if (!rf_cache_is_flushed(v))
+		v->eviction.waiting_ns = c->now;
 	/*
 	 * Do not ask the storage to fence the old leader until this node's new epoch is durable
 	 * on the quorum disks. The NBD server reads the epoch there to verify the request.

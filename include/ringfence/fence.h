@@ -128,7 +128,7 @@ enum rf_fence_verb {
  * or has closed and drained its gate or host lease. A repeated request can gain this flag.
  */
 #define RF_FENCE_DRAINED 0x8u
-/* The bits above the flags hold the last epoch that is known to have been opened, or 0. */
+/* The bits above the flags hold the last epoch known as opened with the same devices, or 0. */
 #define RF_FENCE_OPENED_SHIFT 8u
 #define RF_FENCE_OPENED_EPOCH(evidence) ((evidence) >> RF_FENCE_OPENED_SHIFT)
 

@@ -99,7 +99,7 @@ static void another_list_of_devices_has_no_evidence(void **state)
 	resign(w);
 	run_until_role(w, RF_ROLE_FOLLOWER);
 	declare_fence(w, RESERVATION | RF_FENCE_CAN_DRAIN, 2);
-	assert_int_equal(take_request(w, RF_DO_EVICT).fence.evidence & FLAGS, RF_FENCE_FIRST);
+	assert_int_equal(take_request(w, RF_DO_EVICT).fence.evidence, RF_FENCE_FIRST);
 }
 
 /* A change of the area has replaced the leader's ballot with one for the next epoch. */
@@ -162,6 +162,24 @@ static void a_waiting_fence_keeps_its_epoch_and_gets_no_grant(void **state)
 	run_until_role(w, RF_ROLE_ACTIVE);
 }
 
+/* The harness never answers a flush. */
+static void a_slow_flush_is_no_silence_of_the_fence(void **state)
+{
+	struct core_fixture *w = *state;
+	uint64_t until_ns;
+
+	lead_with(w, RESERVATION);
+	resign(w);
+	run_until_role(w, RF_ROLE_FOLLOWER);
+	w->core->volume[0].local.has_cache = true;
+	run_until_role(w, RF_ROLE_EXCLUDING);
+	until_ns = w->now_ns + 40000 * RF_MS_NS;
+	while (w->now_ns < until_ns) {
+		deliver_next_event(w);
+		assert_int_equal(role(w), RF_ROLE_EXCLUDING);
+	}
+}
+
 /* Multipath holds all paths until a confirmation arrives, so none may depend on a path. */
 static void a_leader_without_data_paths_gets_confirmations(void **state)
 {
@@ -195,6 +213,7 @@ int main(void)
 		TEST(evidence_survives_a_change_of_the_area),
 		TEST(a_failed_epoch_passes_the_drain_on),
 		TEST(a_waiting_fence_keeps_its_epoch_and_gets_no_grant),
+		TEST(a_slow_flush_is_no_silence_of_the_fence),
 		TEST(a_leader_without_data_paths_gets_confirmations),
 	};
 

@@ -203,7 +203,8 @@ static enum rf_pr_verb choose_preempt(const struct rf_pr *p, const struct rf_pr_
 		       : RF_PR_PREEMPT_ABORT;
 }
 
-/* Return an idle path with the key `own`, or -1. An unconfirmed registration evicts nobody. */
+/* Return an idle path with the key `own`, or -1. An unconfirmed registration must not preempt.
+ */
 static int choose_sender(const struct rf_pr *p, uint64_t own)
 {
 	for (unsigned n = 0; own && n < p->path_count; n++) {

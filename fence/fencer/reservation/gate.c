@@ -6,7 +6,7 @@
  *
  * - With name=, the gate has a deadline, and all programs write through it.
  * - With map=, the gate consists of the linear maps of a service, if there is one. Other
- *   programs write to the LUN itself, so the daemon is not told of a gate.
+ *   programs write to the LUN itself, so the fencer declares no gate.
  * - A pool has no gate.
  */
 #include <errno.h>

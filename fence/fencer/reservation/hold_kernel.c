@@ -139,7 +139,7 @@ static int visit_records(const struct lun_identity *lun,
 	return rc;
 }
 
-/* Find the multipath device that is `block`, or lies below it. */
+/* Find the multipath device that is `block`, or is below it. */
 static void find_map(const struct rf_block *block, struct lun_identity *lun)
 {
 	struct rf_block_iter slaves;
