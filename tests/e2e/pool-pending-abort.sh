@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Stalls a write of a dead host in the array, so that its abort stays pending. The lock of that host must not
-# move meanwhile. The fencer must not count as hung, and must evict another host.
+# move meanwhile. The fencer must not count as hung, and must evict another host through its only path.
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use array
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
@@ -10,7 +10,7 @@ HANG_LIMIT_S=15 # The daemon replaces a fencer that is silent for this long.
 
 lab_require_built rf-lock-client
 lab_begin_pool 3 --heartbeat 250ms --suspect 2s --isolation 4s --lease 3s --in-flight 3s --slot-timeout 3s
-LAB_ARRAY_PATHS=2
+LAB_ARRAY_PATHS=1
 # Linux's target would need a reset, which waits for the writes of all hosts.
 LAB_ARRAY_TRAITS=generic lab_use_array 1 2 3
 lab_start_pool 1 2 3

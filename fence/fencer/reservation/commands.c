@@ -112,21 +112,24 @@ static void record_result(struct rf_pr *p, struct rf_pr_path *w, enum rf_pr_stat
 		record_test_write(p, w, s);
 	else if (w->exclusion)
 		w->exclusion->status = s;
-	/* The session may have lost its key, so the path must show it again before it preempts.
-	 */
-	if (w->exclusion && s == RF_PR_CONFLICT && p->key)
-		w->key = 0;
+	/* The session may have lost its key, so it must show the key before it preempts. */
+	for (unsigned i = 0; w->exclusion && i < p->path_count; i++)
+		if (s == RF_PR_CONFLICT && p->key && p->path[i].id == w->id)
+			p->path[i].key = 0;
 	w->exclusion = NULL;
 }
 
-bool rf_pr_collect_pending(struct rf_pr *p, unsigned path)
+static bool collect_command(struct rf_pr *p, struct rf_pr_path *w)
 {
-	struct rf_pr_path *w = &p->path[path];
-
 	if (w->is_pending)
 		record_result(p, w,
 			      p->ops->run_command(p->dev, w->id, w->verb, w->from, w->to));
 	return !w->is_pending;
+}
+
+bool rf_pr_collect_pending(struct rf_pr *p, unsigned path)
+{
+	return collect_command(p, &p->path[path]);
 }
 
 bool rf_pr_is_preempting(struct rf_pr *p, const struct rf_pr_exclusion *e)
@@ -134,6 +137,11 @@ bool rf_pr_is_preempting(struct rf_pr *p, const struct rf_pr_exclusion *e)
 	for (unsigned i = 0; i < p->path_count; i++)
 		if (p->path[i].exclusion && (!e || p->path[i].exclusion == e) &&
 		    !rf_pr_collect_pending(p, i))
+			return true;
+	if (e)
+		return !collect_command(p, &p->abort[e - p->exclusion]);
+	for (unsigned i = 0; i < RF_NODES_MAX; i++)
+		if (!collect_command(p, &p->abort[i]))
 			return true;
 	return false;
 }
@@ -146,13 +154,12 @@ bool rf_pr_has_orphan(struct rf_pr *p)
 	return true;
 }
 
-enum rf_pr_status rf_pr_send(struct rf_pr *p, unsigned path, enum rf_pr_verb verb, uint64_t own,
-			     uint64_t other)
+static enum rf_pr_status send_command(struct rf_pr *p, struct rf_pr_path *w,
+				      enum rf_pr_verb verb, uint64_t own, uint64_t other)
 {
-	struct rf_pr_path *w = &p->path[path];
 	enum rf_pr_status s = RF_PR_ATTENTION;
 
-	if (!rf_pr_collect_pending(p, path))
+	if (!collect_command(p, w))
 		return s;
 	w->verb = verb;
 	w->from = own;
@@ -164,6 +171,26 @@ enum rf_pr_status rf_pr_send(struct rf_pr *p, unsigned path, enum rf_pr_verb ver
 	}
 	record_result(p, w, s);
 	return s;
+}
+
+enum rf_pr_status rf_pr_send(struct rf_pr *p, unsigned path, enum rf_pr_verb verb, uint64_t own,
+			     uint64_t other)
+{
+	return send_command(p, &p->path[path], verb, own, other);
+}
+
+enum rf_pr_status rf_pr_send_for_exclusion(struct rf_pr *p, unsigned path,
+					   struct rf_pr_exclusion *e, uint64_t own,
+					   uint64_t victim)
+{
+	struct rf_pr_path *w = &p->path[path];
+
+	if (rf_pr_is_separate_abort(p->is_pool, e->verb)) {
+		w = &p->abort[e - p->exclusion];
+		*w = p->path[path];
+	}
+	w->exclusion = e;
+	return send_command(p, w, e->verb, own, victim);
 }
 
 enum rf_pr_status rf_pr_read_path(struct rf_pr *p, unsigned path, struct rf_pr_state *state)

@@ -42,6 +42,10 @@ bool rf_pr_pause(struct rf_pr *p, uint64_t end_ms);
  */
 enum rf_pr_status rf_pr_send(struct rf_pr *p, unsigned path, enum rf_pr_verb verb, uint64_t own,
 			     uint64_t other);
+/* Send the command `e->verb` through an idle path. Its result is stored in `e->status`. */
+enum rf_pr_status rf_pr_send_for_exclusion(struct rf_pr *p, unsigned path,
+					   struct rf_pr_exclusion *e, uint64_t own,
+					   uint64_t victim);
 /* Record the result of the path's pending command. Return false if it is still pending. */
 bool rf_pr_collect_pending(struct rf_pr *p, unsigned path);
 /* Return true if a preempt or reset of `e`, or any if `e` is NULL, has no answer yet. */

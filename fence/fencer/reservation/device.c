@@ -75,21 +75,16 @@ void rf_pr_dev_expect_new_path(struct rf_pr_dev *d)
 	d->new_path_until_ms = dev_now_ms(NULL) + NEW_PATH_WINDOW_MS;
 }
 
-/*
- * Release a path without blocking. Its worker frees it after any pending command has completed.
- */
-static void release_path(struct rf_pr_dev_path *p)
-{
-	if (p->worker)
-		rf_worker_destroy(p->worker);
-	else
-		rf_pr_dev_free_path(p);
-}
-
 void rf_pr_dev_free(struct rf_pr_dev *d)
 {
 	for (unsigned i = 0; i < d->path_count; i++)
-		release_path(d->path[i]);
+		rf_pr_dev_release_path(d->path[i]);
+	while (d->aborts) {
+		struct rf_pr_dev_path *p = d->aborts;
+
+		d->aborts = p->next;
+		rf_pr_dev_release_path(p);
+	}
 	if (d->guard)
 		rf_pr_guard_destroy(d->guard);
 	if (d->holds)
@@ -97,26 +92,6 @@ void rf_pr_dev_free(struct rf_pr_dev *d)
 	if (d->probe)
 		rf_pr_queue_probe_destroy(d->probe);
 	free(d);
-}
-
-/*
- * Open the device node of a path. Return -1 on failure, or if the node has been reassigned to
- * another device.
- */
-static int open_blockdev(const struct rf_pr_blockdev *n)
-{
-	char name[80];
-	struct stat st;
-	int fd;
-
-	snprintf(name, sizeof(name), "/dev/%.63s", n->name);
-	fd = open(name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	if (fd >= 0 && (fstat(fd, &st) || !S_ISBLK(st.st_mode) ||
-			st.st_rdev != makedev(n->major, n->minor))) {
-		close(fd);
-		fd = -1;
-	}
-	return fd;
 }
 
 static struct rf_pr_dev_path *create_path(const struct rf_pr_dev *d,
@@ -268,7 +243,7 @@ static unsigned drop_missing_paths(struct rf_pr_dev *d, struct rf_pr_dev_path **
 			continue;
 		if (rf_pr_dev_is_path_idle(p) || p->job.type != RF_PR_JOB_COMMAND ||
 		    n == RF_PR_PATHS_MAX) {
-			release_path(p);
+			rf_pr_dev_release_path(p);
 			continue;
 		}
 		p->condition.is_offline = p->blockdev.is_offline = true;
@@ -296,7 +271,7 @@ static int dev_list_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, si
 			continue;
 		update_condition(d, p, &node[i]);
 		if (p->fd < 0 && !p->blockdev.is_offline)
-			p->fd = open_blockdev(&node[i]);
+			p->fd = rf_pr_dev_open_path(&node[i]);
 		current[n++] = p;
 	}
 	n = drop_missing_paths(d, current, n);

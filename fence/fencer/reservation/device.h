@@ -57,6 +57,7 @@ struct rf_pr_dev_path {
 	 * was.
 	 */
 	char logged_error[RF_PR_ERROR_BYTES];
+	struct rf_pr_dev_path *next; /* The next entry of rf_pr_dev.aborts. */
 	/* While the worker runs a job, only the worker may access `job` and `data`. */
 	struct rf_worker *worker;
 	struct rf_pr_job job;
@@ -69,6 +70,9 @@ struct rf_pr_dev {
 	bool (*has_urgent_request)(void);
 	struct rf_pr_dev_path *path[RF_PR_PATHS_MAX];
 	unsigned path_count;
+	/* This list has a copy of the sending path for each pending abort of a pool. */
+	struct rf_pr_dev_path *aborts;
+	char abort_error[RF_PR_ERROR_BYTES]; /* The `logged_error` of the last such copy. */
 	/*
 	 * `probe` tests whether the device's I/O queues are moving. It is NULL until first
 	 * needed.
@@ -100,7 +104,10 @@ static inline struct rf_pr_dev_path *rf_pr_dev_find_path(const struct rf_pr_dev 
 	return NULL;
 }
 
-void rf_pr_dev_free_path(void *arg);
+/* Open the node of a path. Return -1 on failure, or if it now belongs to another device. */
+int rf_pr_dev_open_path(const struct rf_pr_blockdev *n);
+/* Free a path without blocking. Its worker does so after any pending command has completed. */
+void rf_pr_dev_release_path(struct rf_pr_dev_path *p);
 bool rf_pr_dev_is_path_idle(const struct rf_pr_dev_path *p);
 /* These three functions implement the operations of struct rf_pr_ops with the same names. */
 enum rf_pr_status rf_pr_dev_run_command(void *dev, uint64_t id, enum rf_pr_verb verb,

@@ -6,7 +6,9 @@
  * for as long as the transport tries to recover the session. The caller waits for a read only
  * briefly if another path is available.
  */
+#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "caching.h"
@@ -21,13 +23,37 @@
 /* A waiting request checks for a more urgent request at this interval. */
 #define URGENT_MS 50u
 
-void rf_pr_dev_free_path(void *arg)
+int rf_pr_dev_open_path(const struct rf_pr_blockdev *n)
+{
+	char name[80];
+	struct stat st;
+	int fd;
+
+	snprintf(name, sizeof(name), "/dev/%.63s", n->name);
+	fd = open(name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	if (fd >= 0 && (fstat(fd, &st) || !S_ISBLK(st.st_mode) ||
+			st.st_rdev != makedev(n->major, n->minor))) {
+		close(fd);
+		fd = -1;
+	}
+	return fd;
+}
+
+static void free_path(void *arg)
 {
 	struct rf_pr_dev_path *p = arg;
 
 	if (p->fd >= 0)
 		close(p->fd);
 	free(p);
+}
+
+void rf_pr_dev_release_path(struct rf_pr_dev_path *p)
+{
+	if (p->worker)
+		rf_worker_destroy(p->worker);
+	else
+		free_path(p);
 }
 
 bool rf_pr_dev_is_path_idle(const struct rf_pr_dev_path *p)
@@ -110,7 +136,7 @@ static bool start_path_job(struct rf_pr_dev *d, struct rf_pr_dev_path *p, int ty
 	d->sent += type == RF_PR_JOB_COMMAND;
 	j->sequence = d->sent;
 	if (!p->worker)
-		p->worker = rf_worker_create(run_path_job, rf_pr_dev_free_path, p);
+		p->worker = rf_worker_create(run_path_job, free_path, p);
 	if (p->worker)
 		rf_worker_start(p->worker);
 	else
@@ -172,12 +198,58 @@ static bool is_command_pending(const struct rf_pr_dev_path *p, enum rf_pr_verb v
 	       j->own == own && j->other == other;
 }
 
+/* The copy has its own descriptor, because that carries the lock of rf_pr_mark_abort(). */
+static struct rf_pr_dev_path *copy_path(const struct rf_pr_dev_path *p)
+{
+	struct rf_pr_dev_path *copy = is_path_usable(p) ? calloc(1, sizeof(*copy)) : NULL;
+
+	if (!copy)
+		return NULL;
+	copy->blockdev = p->blockdev;
+	copy->is_pool = p->is_pool;
+	copy->fd = rf_pr_dev_open_path(&p->blockdev);
+	if (copy->fd >= 0)
+		return copy;
+	free(copy);
+	return NULL;
+}
+
+/* Send an abort through a copy of the path, or collect its result. The path stays idle. */
+static enum rf_pr_status run_separate_abort(struct rf_pr_dev *d, uint64_t id, uint64_t own,
+					    uint64_t other)
+{
+	struct rf_pr_dev_path **link = &d->aborts, *p;
+	enum rf_pr_status s;
+
+	while (*link && !(rf_pr_get_path_id(&(*link)->blockdev) == id &&
+			  is_command_pending(*link, RF_PR_PREEMPT_ABORT, own, other)))
+		link = &(*link)->next;
+	if (!*link) {
+		*link = copy_path(rf_pr_dev_find_path(d, id));
+		if (!*link)
+			return RF_PR_ATTENTION;
+		strcpy((*link)->logged_error, d->abort_error);
+		start_path_job(d, *link, RF_PR_JOB_COMMAND, RF_PR_PREEMPT_ABORT, own, other);
+	}
+	p = *link;
+	s = wait_for_path_job(d, p);
+	if (s != RF_PR_PENDING) {
+		*link = p->next;
+		strcpy(d->abort_error, p->logged_error);
+		rf_pr_dev_release_path(p);
+		d->sent++; /* A read that began during the abort is outdated. */
+	}
+	return s;
+}
+
 enum rf_pr_status rf_pr_dev_run_command(void *dev, uint64_t id, enum rf_pr_verb verb,
 					uint64_t own, uint64_t other)
 {
 	struct rf_pr_dev *d = dev;
 	struct rf_pr_dev_path *p = rf_pr_dev_find_path(d, id);
 
+	if (rf_pr_is_separate_abort(d->array.is_pool, verb) && !d->waits_for_each_path)
+		return run_separate_abort(d, id, own, other);
 	if (p && is_command_pending(p, verb, own, other))
 		return wait_for_path_job(d, p);
 	if (is_path_usable(p) && !rf_pr_dev_is_path_idle(p) && p->job.type != RF_PR_JOB_COMMAND)

@@ -293,8 +293,7 @@ static enum rf_pr_progress send_exclusion_command(struct rf_pr *p, struct rf_pr_
 	e->has_acted = e->is_sent = true;
 	e->is_self = false;
 	e->verb = verb;
-	p->path[path].exclusion = e;
-	if (rf_pr_send(p, (unsigned)path, verb, own, victim) != RF_PR_PENDING)
+	if (rf_pr_send_for_exclusion(p, (unsigned)path, e, own, victim) != RF_PR_PENDING)
 		return evaluate_command(p, e, a);
 	return rf_pr_wait_for(a, "This host's preempt or reset is pending");
 }

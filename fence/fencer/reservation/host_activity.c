@@ -157,12 +157,7 @@ void rf_pr_mark_abort(int fd, bool is_pending)
 {
 	struct flock lock = make_abort_lock(is_pending ? F_RDLCK : F_UNLCK);
 
-	/*
-	 * This file lock shows a restarted fencer that a PREEMPT AND ABORT is pending. A
-	 * failure to set the lock is harmless. The restarted fencer also waits for the command
-	 * because this host's reservation key is still marked as an unfinished takeover (rule
-	 * PR_PENDING).
-	 */
+	/* Without the lock, a restarted fencer still waits (rules PR_FIRST and PR_LATE). */
 	(void)fcntl(fd, F_OFD_SETLK, &lock);
 }
 

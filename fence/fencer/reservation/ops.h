@@ -25,6 +25,16 @@ struct rf_pr_condition {
 	bool is_held;      /* The kernel guarantees that the path carries no data (hold.h). */
 };
 
+/*
+ * Return true if the path accepts other commands while this one is pending. A pool may have to
+ * evict several hosts at once. A volume sends nothing beside its abort, which would select such
+ * a command on Linux's SCSI target and deadlock. A pool sends no abort to that target.
+ */
+static inline bool rf_pr_is_separate_abort(bool is_pool, enum rf_pr_verb verb)
+{
+	return is_pool && verb == RF_PR_PREEMPT_ABORT;
+}
+
 struct rf_pr_ops {
 	/*
 	 * Store a unique ID for each current path of the device. Return the number of paths, or

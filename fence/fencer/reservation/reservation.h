@@ -114,6 +114,8 @@ struct rf_pr {
 	/* The commands since the admission began, and their number when it was complete. */
 	unsigned commands, admission_commands;
 	struct rf_pr_exclusion exclusion[RF_NODES_MAX]; /* The index is the node ID - 1. */
+	/* For each exclusion, this is a copy of the path that has sent its separate abort. */
+	struct rf_pr_path abort[RF_NODES_MAX];
 };
 
 /* Holds the result of a request. The fields are those of struct rf_fence_reply. */
