@@ -120,7 +120,8 @@ static enum rf_pr_status sim_command(void *dev, uint64_t id, enum rf_pr_verb ver
 	enum rf_pr_status s;
 
 	(void)dev;
-	if (t.is_aborting[n]) { /* The driver asks again for the response. */
+	/* The driver asks again for the response. */
+	if (t.is_aborting[n] && verb == RF_PR_PREEMPT_ABORT) {
 		t.is_aborting[n] = t.now_ms < t.abort_ends_ms;
 		return t.is_aborting[n] ? RF_PR_PENDING : RF_PR_OK;
 	}
