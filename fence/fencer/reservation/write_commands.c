@@ -24,7 +24,9 @@
 #define WRITE_10 0x2a
 #define NVME_FLUSH 0x00
 #define VERIFY_10 0x2f
-#define BYTCHK_BIT 0x02
+/* These values of BYTCHK have the same effect on a range of one block. */
+#define BYTCHK_EACH_BLOCK 0x02
+#define BYTCHK_ONE_BLOCK 0x06
 #define UNMAP_BIT 0x08
 #define UNMAP_LIST_BYTES 24u
 #define NVME_DEALLOCATE_ZEROES (1u << 25)
@@ -33,6 +35,7 @@
 
 struct block_range {
 	uint32_t first, count, block_bytes;
+	uint8_t byte_check; /* The field BYTCHK of a VERIFY, at its place in the CDB. */
 };
 
 static void put_big_endian(uint8_t *to, uint32_t value, unsigned bytes)
@@ -59,7 +62,7 @@ static enum rf_pr_status send_scsi_write(int fd, const struct rf_pr_write_form *
 			       .timeout = TIMEOUT_MS};
 
 	if (form->opcode == VERIFY_10)
-		cdb[1] = BYTCHK_BIT;
+		cdb[1] = range.byte_check;
 	if (form->command == RF_ARRAY_UNMAP) {
 		cdb[8] = io.dxfer_len = sizeof(list);
 		io.dxferp = list;
@@ -81,6 +84,9 @@ static enum rf_pr_status send_scsi_write(int fd, const struct rf_pr_write_form *
  * Return the answer of the reservation to a VERIFY, which sends one block and only compares it.
  * LIO decides by the direction of the data (core_scsi3_pr_seq_non_holder() in
  * drivers/target/target_core_pr.c), so it accepts an empty WRITE even from a fenced host.
+ *
+ * QEMU's scsi-block completes an empty WRITE and the older form of VERIFY without the array
+ * (scsi_block_is_passthrough() and scsi_write_data() in hw/scsi/scsi-disk.c).
  */
 static enum rf_pr_status send_verify(int fd, struct block_range range, uint8_t *data)
 {
@@ -89,7 +95,11 @@ static enum rf_pr_status send_verify(int fd, struct block_range range, uint8_t *
 	enum rf_pr_status s;
 
 	range.count = 1;
+	range.byte_check = BYTCHK_ONE_BLOCK;
 	s = send_scsi_write(fd, &verify, range, data);
+	range.byte_check = BYTCHK_EACH_BLOCK;
+	if (s == RF_PR_AMBIGUOUS || s == RF_PR_UNSUPPORTED)
+		s = send_scsi_write(fd, &verify, range, data);
 	/* After a miscompare or without the command, the success of the empty WRITE remains. */
 	return s == RF_PR_AMBIGUOUS || s == RF_PR_UNSUPPORTED ? RF_PR_OK : s;
 }
@@ -142,7 +152,8 @@ static enum rf_pr_status send_write(int fd, const struct rf_pr_write_form *form,
 	if (!ioctl(fd, BLKSSZGET, &size) && size > 0 && size <= (int)RF_PR_WRITE_BYTES) {
 		/* The count is never 0 for WRITE SAME, which could mean the rest of the LUN. */
 		struct block_range range = {offset / (uint32_t)size,
-					    RF_PR_WRITE_BYTES / (uint32_t)size, (uint32_t)size};
+					    RF_PR_WRITE_BYTES / (uint32_t)size, (uint32_t)size,
+					    0};
 
 		if (form->command == RF_ARRAY_WRITE || form->command == RF_ARRAY_EMPTY_WRITE)
 			range.count = form->command == RF_ARRAY_WRITE;
