@@ -7,6 +7,7 @@
  * each other in turn: host 1 with bare commands, and host 2 with an EVICT request to a fencer.
  */
 #include <err.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <scsi/sg.h>
 #include <signal.h>
@@ -25,6 +26,7 @@
 #include "ringfence/reservation.h"
 
 #define ROUNDS_MAX 100u
+#define REPEAT_US 2000u /* The daemon first repeats a waiting eviction after this time. */
 
 enum { PR_IN = 0x5e, READ_KEYS = 0, READ_RESERVATION = 1 };
 enum { PR_OUT = 0x5f, REGISTER = 0, RESERVE = 1, CLEAR = 3, PREEMPT_ABORT = 5 };
@@ -102,11 +104,16 @@ static struct rf_fence_reply call_fencer(uint32_t verb, uint64_t epoch)
 	struct rf_fence_reply r;
 
 	q.evidence = verb == RF_FENCE_EVICT ? RF_FENCE_FIRST | RF_FENCE_FOLLOWS : 0;
-	send(fencer_fd, &q, sizeof(q), 0);
-	do {
-		if (recv(fencer_fd, &r, sizeof(r), 0) != sizeof(r))
-			errx(1, "The fencer exited");
-	} while (r.verb != verb);
+	for (;; usleep(REPEAT_US)) {
+		send(fencer_fd, &q, sizeof(q), 0);
+		do {
+			if (recv(fencer_fd, &r, sizeof(r), 0) != sizeof(r))
+				errx(1, "The fencer exited");
+		} while (r.verb != verb);
+		if (verb != RF_FENCE_EVICT || !rf_fence_is_waiting(r.error))
+			break;
+		q.evidence &= ~(uint64_t)RF_FENCE_FIRST;
+	}
 	if (r.result != RF_FENCE_OK && verb != RF_FENCE_STATUS)
 		errx(1, "Request %u failed: %s", verb, r.text);
 	return r;
