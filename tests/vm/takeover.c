@@ -15,7 +15,9 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/ioctl.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -78,19 +80,22 @@ static uint64_t get_epoch_key(uint64_t epoch)
 
 static double time_bare_commands(uint64_t epoch)
 {
-	uint64_t key = get_epoch_key(epoch);
+	uint64_t key = get_epoch_key(epoch), older = 0;
 	double start_ms;
 
 	/* A follower's periodic check also consumes unit attentions before the takeover. */
 	for (unsigned i = 0; i < luns; i++)
 		send_command(lun_fd[i], PR_IN, READ_KEYS, 0, 0);
+	/* The keys of two fencers can differ in a flag, so preempt the key that is listed. */
+	if (epoch > 1)
+		memcpy(&older, data + 8, sizeof(older));
 	start_ms = get_clock_ms();
 	for (unsigned i = 0; i < luns; i++) {
 		if (pread(lun_fd[i], data, 4096, 0) != 4096)
 			err(1, "Failed to read LUN %u", i + 1);
 		send_command(lun_fd[i], PR_OUT, REGISTER, 0, key);
 		send_command(lun_fd[i], PR_OUT, epoch > 1 ? PREEMPT_ABORT : RESERVE, key,
-			     get_epoch_key(epoch - 1));
+			     be64toh(older));
 		send_command(lun_fd[i], PR_IN, READ_KEYS, 0, 0);
 		send_command(lun_fd[i], PR_IN, READ_RESERVATION, 0, 0);
 	}
@@ -153,7 +158,7 @@ static void open_hosts(char *program)
 			err(1, "%s", path);
 	}
 	fencer = fork();
-	if (!fencer && dup2(pair[1], RF_FENCE_FD) >= 0)
+	if (!fencer && !prctl(PR_SET_PDEATHSIG, SIGKILL) && dup2(pair[1], RF_FENCE_FD) >= 0)
 		execvp(argv[0], argv);
 	if (fencer <= 0)
 		err(1, "Failed to start the fencer");
