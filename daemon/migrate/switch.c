@@ -48,8 +48,7 @@ static void migrate_epoch(struct area_switch *x, uint32_t volume,
 		*ballot = rf_migrate_make_ballot(old->epoch, x->node, *ballot);
 	else
 		ballot->seq++;
-	/* For a volume, the devices in this ballot would count as those of the idle epoch. */
-	ballot->opened_epoch = rf_super_is_pool(&x->to->super) ? old->idle_epoch : 0;
+	ballot->opened_epoch = old->idle_epoch;
 	x->good_disks = rf_store_put(x->to, x->good_disks, at, ballot);
 	x->checkpoint->volume[volume].ballot = rf_checkpoint_pack_ballot(ballot);
 }

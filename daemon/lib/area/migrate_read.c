@@ -102,7 +102,6 @@ uint32_t rf_migrate_frozen_disks(struct rf_store *from, const uint8_t *new_area_
 /* The highest epochs in the claim regions of one volume. */
 struct highest_epochs {
 	uint64_t claimed, opened, released;
-	uint64_t evicted; /* In a pool, the highest epoch that another host has opened. */
 };
 
 /*
@@ -134,7 +133,7 @@ static bool find_highest_epoch(const struct rf_area_id *id, const uint8_t *regio
 		/* In a pool, only an eviction or rule MIGRATE_IDLE opens another host's lease.
 		 */
 		if (n != rf_host_of_lease(volume))
-			highest->evicted = MAX(highest->evicted, b.opened_epoch);
+			highest->released = MAX(highest->released, b.opened_epoch);
 	}
 	return highest->claimed < RF_COUNT_MAX;
 }
@@ -167,9 +166,7 @@ bool rf_migrate_read_volume(struct rf_store *from, uint32_t disks, const uint8_t
 	}
 	free(buf);
 	out->epoch = highest.claimed;
-	if (rf_super_is_pool(s))
-		highest.released = MAX(highest.released, highest.evicted);
-	if (highest.opened == out->epoch &&
+	if (rf_super_is_pool(s) && highest.opened == out->epoch &&
 	    !RF_RULE(MIGRATE_IDLE, highest.released != out->epoch))
 		out->idle_epoch = out->epoch;
 	return rf_store_is_majority(from, good);

@@ -41,7 +41,7 @@ uint32_t rf_migrate_frozen_disks(struct rf_store *from, const uint8_t *new_area_
  */
 struct rf_migrated_state {
 	uint64_t epoch; /* The highest epoch that a node may have won in the old area. */
-	/* Equals `epoch` if that epoch was opened and released, and is 0 otherwise. */
+	/* Equals `epoch` for a host lease under which no lock is held, and is 0 otherwise. */
 	uint64_t idle_epoch;
 	struct rf_newest_state state;
 };

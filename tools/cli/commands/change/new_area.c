@@ -204,7 +204,7 @@ static bool confirm_volume_copy(struct rf_redirect *r, uint32_t frozen, uint32_t
 				       volume, &in_new);
 	free(in_old.state.payload);
 	free(in_new.state.payload);
-	/* No daemon switches, so the command declares the idle epochs (rule MIGRATE_IDLE). */
+	/* No daemon switches, so the command declares the idle leases (rule MIGRATE_IDLE). */
 	if (read && in_old.idle_epoch && in_old.epoch == in_new.epoch) {
 		struct rf_ballot ballot =
 			rf_migrate_make_ballot(in_old.epoch, 1, (struct rf_ballot){.seq = 1});
