@@ -44,6 +44,29 @@ static void first_trusted_abort_needs_no_wait(void **state)
 	assert_false(t.in_flight[0]);
 }
 
+static void ordinary_takeover_reads_only_after_its_abort(void **state)
+{
+	(void)state;
+	check_reservation(&b);
+	assert_waits(&b, 6, ORDINARY, 0);
+	/*
+	 * These are REGISTER, PREEMPT AND ABORT, the test write and two reads. The first read
+	 * does not count for rule PR_LATE, because the clock has not advanced since the
+	 * REGISTER.
+	 */
+	assert_int_equal(b.pr.admission_commands, 5);
+}
+
+static void outdated_list_of_keys_admits_no_host(void **state)
+{
+	(void)state;
+	check_reservation(&b);
+	assert_int_equal(take_with(&c, 7, RF_FENCE_DRAINED), RF_FENCE_OK);
+	assert_int_equal(take_with(&b, 6, ORDINARY), RF_FENCE_STALE);
+	assert_int_equal(t.key[t.holder], key(3, 7));
+	assert_true(b.is_read_only);
+}
+
 static void drained_leader_needs_no_abort(void **state)
 {
 	(void)state;
@@ -191,6 +214,8 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup(f, begin)
 	const struct CMUnitTest tests[] = {
 		TEST(first_trusted_abort_needs_no_wait),
+		TEST(ordinary_takeover_reads_only_after_its_abort),
+		TEST(outdated_list_of_keys_admits_no_host),
 		TEST(drained_leader_needs_no_abort),
 		TEST(opened_holder_proves_that_skipped_epochs_did_nothing),
 		TEST(missing_evidence_costs_the_abort_limit),

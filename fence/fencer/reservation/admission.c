@@ -5,7 +5,7 @@
  * before it sends the first GRANT. After a failure, the keys stay and the host stays closed.
  *
  * The fencer never sends REGISTER AND IGNORE EXISTING KEY or CLEAR. A command can take effect
- * and still return an error, so each step begins with a read of the keys.
+ * and still return an error, so only a read of the keys completes an admission.
  */
 #include <errno.h>
 #include <string.h>
@@ -63,6 +63,9 @@ static enum rf_pr_progress register_host(struct rf_pr *p, struct rf_pr_exclusion
 					 uint64_t key, struct rf_pr_result *a)
 {
 	const struct rf_array *array = rf_pr_get_array(p);
+	/* A REGISTER does not change the key of another host, so its preempt needs no new read.
+	 */
+	const bool knows_victim = !p->is_pool && !e->has_acted && e->only_writer && !e->is_self;
 
 	/* A host that still has keys replaces them, and needs a registration to do so. */
 	if (p->is_pool && !rf_pr_get_newest_epoch(p, p->node) &&
@@ -87,6 +90,8 @@ static enum rf_pr_progress register_host(struct rf_pr *p, struct rf_pr_exclusion
 			rf_pr_back_off(p, &p->path[i]);
 	}
 	if (count_registered_paths(p, key)) {
+		if (knows_victim)
+			return rf_pr_exclude(p, e, key, a);
 		rf_pr_wait_for(a, "Reading the keys after the registration");
 		return RF_PR_CONTINUE;
 	}

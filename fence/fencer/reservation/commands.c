@@ -276,13 +276,11 @@ static void update_paths(struct rf_pr *p, const uint64_t *id, int n)
 }
 
 /* A failed listing keeps the paths, because their commands may still be running. */
-static bool refresh_paths(struct rf_pr *p, struct rf_pr_result *a)
+bool rf_pr_refresh_paths(struct rf_pr *p, struct rf_pr_result *a)
 {
 	uint64_t id[RF_PR_PATHS_MAX];
-	int n;
+	const int n = p->ops->list_paths(p->dev, id, a->text, sizeof(a->text));
 
-	p->listed_ms = rf_pr_now_ms(p);
-	n = p->ops->list_paths(p->dev, id, a->text, sizeof(a->text));
 	if (n >= 0)
 		update_paths(p, id, n);
 	for (unsigned i = 0; i < p->path_count; i++)
@@ -299,7 +297,8 @@ static bool refresh_paths(struct rf_pr *p, struct rf_pr_result *a)
 
 bool rf_pr_read_keys(struct rf_pr *p, struct rf_pr_result *a)
 {
-	if (!refresh_paths(p, a))
+	p->listed_ms = rf_pr_now_ms(p);
+	if (!rf_pr_refresh_paths(p, a))
 		return false;
 	if (rf_pr_read_state(p))
 		return true;

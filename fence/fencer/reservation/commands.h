@@ -64,5 +64,7 @@ enum rf_pr_status rf_pr_read_path(struct rf_pr *p, unsigned path, struct rf_pr_s
 bool rf_pr_read_state(struct rf_pr *p);
 /* List the paths and read the keys. Return false, and store the error in `a`, on failure. */
 bool rf_pr_read_keys(struct rf_pr *p, struct rf_pr_result *a);
+/* Do the same without the read. */
+bool rf_pr_refresh_paths(struct rf_pr *p, struct rf_pr_result *a);
 
 #endif

@@ -74,6 +74,19 @@ static enum rf_pr_progress evict_other_host(struct rf_pr *p, struct rf_pr_exclus
 	return RF_PR_FINISHED;
 }
 
+/*
+ * An ordinary takeover begins from the last periodic read. No epoch lies between the holder's
+ * and this one, and a PREEMPT names its victim. An outdated list thus costs only a conflict.
+ */
+static bool knows_predecessor(const struct rf_pr *p, const struct rf_pr_exclusion *e)
+{
+	return !p->is_pool && !e->has_acted && e->evidence & RF_FENCE_FOLLOWS &&
+	       p->is_state_valid && rf_pr_now_ms(p) < p->listed_ms + p->max_age_ms &&
+	       p->is_holder_alone && rf_pr_key_ours(p->holder, p->tag) &&
+	       rf_pr_key_node(p->holder) != p->node &&
+	       rf_pr_key_epoch(p->holder) + 1 == e->epoch;
+}
+
 static enum rf_pr_progress advance_eviction(struct rf_pr *p, struct rf_pr_exclusion *e,
 					    struct rf_pr_result *a)
 {
@@ -81,7 +94,7 @@ static enum rf_pr_progress advance_eviction(struct rf_pr *p, struct rf_pr_exclus
 		return rf_pr_wait_for(
 			a, "This host's preempt or reset is pending, so an older write "
 			   "may still reach the disk. Check the array's log");
-	if (!rf_pr_read_keys(p, a) ||
+	if (!(knows_predecessor(p, e) ? rf_pr_refresh_paths(p, a) : rf_pr_read_keys(p, a)) ||
 	    !rf_pr_may_proceed(p, rf_pr_make_key(p, e->node, e->epoch), a))
 		return RF_PR_FINISHED;
 	rf_pr_observe_keys(p, e);
