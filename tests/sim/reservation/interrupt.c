@@ -32,6 +32,10 @@ static void power_on(void *host, uint64_t arg)
 
 	if (!h->is_off || h->is_unplugged)
 		return;
+	if (now < h->boots_after) {
+		schedule_event(h->boots_after - now, power_on, h, arg);
+		return;
+	}
 	for (unsigned i = 0; i < WRITES_MAX; i++)
 		if (lun.write[i].used && lun.nexus[lun.write[i].nexus].host == h->number) {
 			schedule_event(lun.write[i].lands_at - now + 1, power_on, h, arg);
@@ -67,10 +71,9 @@ void power_off(void *host, uint64_t us)
 	h->frozen_until = h->paused_until = 0;
 	h->queued = h->in_flight = 0;
 	h->is_read_only = h->fails_without_path = h->has_orphaned_mark = false;
+	h->boots_after = now + (mix.command_fault_ppm ? 7 * SECOND : 0) + mix.grace_ms * MS;
 	if (us != NEVER)
-		schedule_event(us + (mix.command_fault_ppm ? 7 * SECOND : 0) +
-				       mix.grace_ms * MS,
-			       power_on, h, 0);
+		schedule_event(h->boots_after - now + us, power_on, h, 0);
 }
 
 void on_rival_claim(void *victim, uint64_t distance)

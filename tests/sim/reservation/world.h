@@ -283,8 +283,9 @@ struct host {
 	unsigned number;
 	struct path path[PATHS_MAX];
 	bool is_off;
-	bool is_unplugged; /* The host does not boot. */
-	bool is_old;       /* The host runs 0.4.0, so old_host.c sends its commands. */
+	bool is_unplugged;    /* The host does not boot. */
+	uint64_t boots_after; /* Until then, a command of its last boot may be on its way. */
+	bool is_old;          /* The host runs 0.4.0, so old_host.c sends its commands. */
 	unsigned boots;
 	uint64_t frozen_until;
 	/* The following fields model the programs and the block layer. */
