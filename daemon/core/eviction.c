@@ -265,11 +265,16 @@ void rf_eviction_on_excluded(struct rf_core *c, struct volume *v)
 	rf_holdoff_on_handover(c, v, c->me);
 }
 
+void rf_eviction_note_wait(const struct rf_core *c, struct volume *v)
+{
+	v->eviction.waiting_ns = c->now;
+}
+
 void rf_eviction_on_failure(const struct rf_core *c, struct volume *v, int32_t error)
 {
 	/* A request also times out while the fencer waits, so a timeout shows nothing. */
 	if (rf_fence_is_waiting(error)) {
-		v->eviction.waiting_ns = c->now;
+		rf_eviction_note_wait(c, v);
 		v->eviction.failed_epoch = 0;
 	} else if (error != ETIMEDOUT && !rf_lease_is_unenforced(v)) {
 		v->eviction.failed_epoch = v->leadership.epoch;

@@ -49,6 +49,8 @@ bool rf_eviction_excuses_silence(const struct rf_core *c, const struct volume *v
 /* Count a renewal of this node's own lease. Call this before the deadline is updated. */
 void rf_eviction_on_renewal(struct rf_core *c);
 
+/* Record that the request to the fence waits for a known reason, and so does not hang. */
+void rf_eviction_note_wait(const struct rf_core *c, struct volume *v);
 void rf_eviction_set_needed(struct volume *v, bool is_needed);
 void rf_eviction_force(struct rf_core *c, uint32_t node);
 /* Record that the array lists a key of `node`, and remove it if that host has left. */

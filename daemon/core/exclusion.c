@@ -424,7 +424,7 @@ static void request_eviction(struct rf_core *c, struct volume *v)
 		return;
 	/* The fence is not silent while its request waits for a flush. */
 	if (!rf_cache_is_flushed(v))
-		v->eviction.waiting_ns = c->now;
+		rf_eviction_note_wait(c, v);
 	/*
 	 * Do not ask the storage to fence the old leader until this node's new epoch is durable
 	 * on the quorum disks. The NBD server reads the epoch there to verify the request.
