@@ -66,6 +66,6 @@ int rf_mount_find(dev_t device, const char *option, struct rf_mount_point *found
 {
 	struct mount_search search = {device, option, found};
 
-	memset(found, 0, sizeof(*found));
+	*found->directory = *found->type = 0;
 	return device ? rf_mount_table_visit(RF_OWN_MOUNTS, match_mount, &search) : 0;
 }

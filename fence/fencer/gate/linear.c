@@ -118,7 +118,7 @@ static void linear_serve(void *state, const struct rf_fence_request *request,
 	const uint64_t end_ms = rf_fencer_now_ms() + REVOKE_MS;
 	const char *directory = state;
 	struct dirent **file = NULL;
-	int count = scandir(directory, &file, is_map_file, NULL);
+	int count = scandir(directory, &file, is_map_file, alphasort);
 	int r = count < 0 ? report_unreadable(directory, errno, reply) : 0;
 
 	(void)request;

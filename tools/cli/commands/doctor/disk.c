@@ -171,7 +171,7 @@ static void check_disk_writable(const struct disk *d)
  */
 static void check_disk_not_mounted(const struct disk *d)
 {
-	struct rf_mount_point m;
+	struct rf_mount_point m = {0};
 	struct stat st;
 
 	if (d->is_block_device && !fstat(d->fd, &st) && rf_mount_find(st.st_rdev, NULL, &m) > 0)

@@ -186,7 +186,7 @@ int grow_volume_content(const struct rf_config *config, const struct rf_config_v
 	const char *lun = rf_config_device(config, v, i);
 	uint64_t bytes = grow_get_device_bytes(lun);
 	char top[RF_CONFIG_PATH_BYTES];
-	struct rf_mount_point m;
+	struct rf_mount_point m = {0};
 	int rc = 0;
 
 	find_top_device(config, v, i, top);

@@ -230,7 +230,7 @@ static bool is_opened_exclusively(const char *path)
 static void check_block_device_use(const struct disk *d, struct obstacles *found, bool *in_use)
 {
 	unsigned before = found->count;
-	struct rf_mount_point m;
+	struct rf_mount_point m = {0};
 	char user[256];
 	struct stat st;
 
