@@ -61,7 +61,9 @@ void check_idle_array(void)
 {
 	uint64_t before;
 
-	/* The unit attentions of the last takeover are events, which each path checks once. */
+	/* A unit attention is an event for its path, however late a write collects it. */
+	for (unsigned i = 0; i < lun.count; i++)
+		lun.nexus[i].attentions = 0;
 	run_for(4 * mix.check_ms * MS + 2 * SECOND);
 	before = counters.changes;
 	run_for(5 * mix.check_ms * MS);
