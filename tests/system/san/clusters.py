@@ -120,6 +120,8 @@ class Volume(Cluster):
         host.run("systemd-run --nice=-20 --service-type=exec /srv/rf-demo-probe vol0 /dev/mapper/vol0")
 
     def give_new_key(self, host: Host) -> None:
+        # A path failover can stall the host's heartbeat for longer than the suspect timeout, and `move` then refuses.
+        in_parallel(lambda each: each.wait_for("ringfence status --check; [ $? -le 1 ]", RECOVERY_S), (A, B))
         host.run(f"ringfence move data --to {host.name}")
         self.wait_for_write_of(host)
 
