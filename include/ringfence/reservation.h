@@ -70,9 +70,9 @@ static inline bool rf_pr_key_ours(__u64 key, __u8 tag)
 }
 
 /*
- * Returns a reservation key with which `ringfence doctor` tests a device. The low 8 bits are
- * zero, so that the caller can add a path number. Bit 47 is also zero, so that the caller can
- * set it to get a key that is not registered.
+ * Returns a reservation key for the array test. The low 8 bits are zero, so that the caller can
+ * add a path number. Bit 47 is also zero, so that the caller can set it to get a key that is
+ * not registered.
  */
 static inline __u64 rf_pr_key_for_test(__u64 random)
 {
@@ -80,8 +80,8 @@ static inline __u64 rf_pr_key_for_test(__u64 random)
 }
 
 /*
- * Returns true if `key` is a test key of `ringfence doctor`, which may still be running or may
- * have been killed.
+ * Returns true if `key` belongs to an array test, which may still be running or may have been
+ * killed.
  */
 static inline bool rf_pr_key_test(__u64 key)
 {
