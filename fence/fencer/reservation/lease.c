@@ -75,8 +75,8 @@ static enum rf_pr_progress evict_other_host(struct rf_pr *p, struct rf_pr_exclus
 }
 
 /*
- * An ordinary takeover begins from the last periodic read. No epoch lies between the holder's
- * and this one, and a PREEMPT names its victim. An outdated list thus costs only a conflict.
+ * An ordinary takeover begins from the last periodic read. This epoch directly follows the
+ * holder's, and a PREEMPT names its victim. An outdated list thus costs only a conflict.
  */
 static bool knows_predecessor(const struct rf_pr *p, const struct rf_pr_exclusion *e)
 {
