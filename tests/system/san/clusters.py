@@ -146,6 +146,10 @@ class Pool(Cluster):
     def map_lv(self, host: Host) -> None:
         host.run(f"dmsetup create lv --table '0 {LUNS['data'] // 512} linear {self.array.device('data')} 0'")
 
+    def unmap_lv(self, host: Host) -> None:
+        """udev probes the mapping after its writer has closed it, which can outlast the retries of dmsetup."""
+        host.run("udevadm settle; dmsetup remove --retry lv || { ps -eo pid,stat,wchan,args; false; }")
+
     def read_counter(self) -> bytes:
         return read_medium(self.COUNTER_MIB << 20, 8)
 
@@ -159,8 +163,9 @@ class Pool(Cluster):
         self.wait_for_counter()
 
     def give_new_key(self, host: Host) -> None:
-        host.run("systemctl stop counter && dmsetup remove --retry lv && systemctl stop ringfenced && "
-                 "systemctl start ringfenced")
+        host.run("systemctl stop counter")
+        self.unmap_lv(host)
+        host.run("systemctl stop ringfenced && systemctl start ringfenced")
         host.wait_for("ringfence lock -n vms counter -- true", RECOVERY_S)
         self.map_lv(host)
         self.start_counter()
@@ -174,7 +179,7 @@ class Pool(Cluster):
 
     def rejoin(self, host: Host) -> None:
         host.wait_for("! systemctl is-active counter", RECOVERY_S)
-        host.run("dmsetup remove --retry lv")
+        self.unmap_lv(host)
         super().rejoin(host)
         self.map_lv(host)
         self.start_counter()
