@@ -54,7 +54,7 @@ SANFLAGS := -fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer
 endif
 
 RF_CPPFLAGS := -Iinclude -I. -D_GNU_SOURCE -DRF_VERSION='"$(VERSION)"'
-RF_CFLAGS := -std=gnu11 -O2 -g $(WARN) $(HARDEN) $(SANFLAGS) -fPIC -fvisibility=hidden
+RF_CFLAGS := -std=gnu23 -O2 -g $(WARN) $(HARDEN) $(SANFLAGS) -fPIC -fvisibility=hidden
 RF_LDFLAGS := $(SANFLAGS) -Wl,-z,relro,-z,now -Wl,--as-needed
 
 # Assertions must never be compiled out.
