@@ -53,8 +53,14 @@ else
 SANFLAGS := -fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer
 endif
 
+# Records, datagrams and requests contain unions, and are written and compared as bytes. GCC initializes only the
+# named member of a union unless it has this option (gcc(1), "Options for Code Generation Conventions"). Clang
+# initializes all bytes, and rejects the option.
+rf_compiler := $(shell echo __clang_major__ __GNUC__ | $(CC) -E -P - 2>/dev/null)
+RF_DIALECT := -std=gnu23 $(if $(filter __clang_major__,$(rf_compiler)),-fzero-init-padding-bits=all)
+
 RF_CPPFLAGS := -Iinclude -I. -D_GNU_SOURCE -DRF_VERSION='"$(VERSION)"'
-RF_CFLAGS := -std=gnu23 -O2 -g $(WARN) $(HARDEN) $(SANFLAGS) -fPIC -fvisibility=hidden
+RF_CFLAGS := $(RF_DIALECT) -O2 -g $(WARN) $(HARDEN) $(SANFLAGS) -fPIC -fvisibility=hidden
 RF_LDFLAGS := $(SANFLAGS) -Wl,-z,relro,-z,now -Wl,--as-needed
 
 # Assertions must never be compiled out.
