@@ -2,7 +2,7 @@
 #
 # ringfence. `make help` lists the targets.
 #
-#   make CC=clang                 another compiler
+#   make CC=clang-22              another compiler
 #   make SAN=address,undefined    sanitizers
 #   make STATIC_SODIUM=1          no run-time dependency on libsodium, which RHEL lacks
 #   make VARIANT=x EXTRA_CFLAGS=…  any other build, beside the normal one
@@ -202,7 +202,12 @@ $(call rf_objects,$(shell grep -rlwE --include='*.c' 'RF_VERSION|status_keys.def
 
 # ---- pattern rules ----
 
-$(B)/obj/%.o: %.c
+$(B)/obj/compiler-checked:
+	@set -- $(rf_compiler); case $$1 in __clang_major__) [ "$$2" -ge 16 ] ;; *) [ "$${1:-0}" -ge 22 ] ;; esac || { \
+		echo "$(CC): This compiler is missing or too old. Set CC to GCC 16, Clang 22 or a later version." >&2; exit 1; }
+	@mkdir -p $(@D) && touch $@
+
+$(B)/obj/%.o: %.c | $(B)/obj/compiler-checked
 	$(call say,CC,$<)
 	@mkdir -p $(@D)
 	@$(CC) $(RF_CPPFLAGS) $(CPPFLAGS) $(RF_CFLAGS) $(RF_PURE) $(CFLAGS) $(EXTRA_CFLAGS) \
@@ -314,5 +319,5 @@ help:
 	@echo 'list-suites    List the suites; each is a target, and QUICK=1 selects its short form'
 	@echo 'clean          Remove the build directory'
 	@echo
-	@echo 'Build variants: CC=clang SAN=address,undefined VARIANT=NAME EXTRA_CFLAGS=FLAGS'
+	@echo 'Build variants: CC=clang-22 SAN=address,undefined VARIANT=NAME EXTRA_CFLAGS=FLAGS'
 	@echo '.ci/run runs "make check" and a part of each other kind of test. See tests/README.md.'

@@ -38,7 +38,7 @@ SECONDS ?= 60
 
 $(FUZZ_CODEC): $(FUZZ_DIR)/%.o: %.c
 	@mkdir -p $(@D)
-	@clang $(FUZZ_CFLAGS) -MMD -MP -c -o $@ $<
+	@clang-22 $(FUZZ_CFLAGS) -MMD -MP -c -o $@ $<
 -include $(FUZZ_CODEC:.o=.d)
 
 define rf_fuzzer
@@ -47,7 +47,7 @@ $$(FUZZ_DIR)/$(1): tests/fuzz/$(1).c tests/fuzz/fuzz.h $$(FUZZ_SRC_$(1)) \
 			fence/nbdkit/*.h tools/lvm/*.h include/ringfence/*.h)
 	$$(call say,FUZZ,$$@)
 	@mkdir -p $$(@D)
-	@clang $$(FUZZ_CFLAGS) -o $$@ $$(filter %.c %.o,$$^) $$(FUZZ_LIB_$(1))
+	@clang-22 $$(FUZZ_CFLAGS) -o $$@ $$(filter %.c %.o,$$^) $$(FUZZ_LIB_$(1))
 endef
 $(foreach f,$(FUZZERS),$(eval $(call rf_fuzzer,$(f))))
 

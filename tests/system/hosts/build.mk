@@ -20,8 +20,8 @@ rpm:
 
 # Most of clang's warnings need no optimization, which takes most of the time.
 check-clang:
-	+@$(rf_make) CC=clang SAN= VARIANT=$(if $(rf_quick),quick EXTRA_CFLAGS='-O0 -g0 -U_FORTIFY_SOURCE') all
-	@$(call rf_record,clang,^ringfenced [0-9]) build/clang$(if $(rf_quick),-quick)/bin/ringfenced --version
+	+@$(rf_make) CC=clang-22 SAN= VARIANT=$(if $(rf_quick),quick EXTRA_CFLAGS='-O0 -g0 -U_FORTIFY_SOURCE') all
+	@$(call rf_record,clang,^ringfenced [0-9]) build/clang-22$(if $(rf_quick),-quick)/bin/ringfenced --version
 
 check-sysroots:
 	$(rf_with_make) $(call rf_record,sysroots,^sysroots: PASS) tests/system/hosts/sysroots $(PAIRS)

@@ -24,7 +24,7 @@ Release:        1%{?dist}
 Summary:        Leader election and fencing for shared block devices
 License:        GPL-2.0-or-later
 Source0:        %{name}-%{version}.tar.gz
-BuildRequires:  gcc
+BuildRequires:  (gcc >= 16 or clang >= 22)
 BuildRequires:  glibc-devel >= 2.34
 BuildRequires:  make
 BuildRequires:  pkgconfig(blkid)
