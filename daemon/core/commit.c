@@ -81,7 +81,7 @@ static void submit_state_writes(struct rf_core *c, struct volume *v)
 	uint8_t known = RF_RULE(HALVES_KNOWN, true) ? commit->known : (uint8_t)~0;
 
 	for (uint32_t d = 0; d < c->disks; d++)
-		if (known & (uint8_t) ~(commit->submitted | commit->failed) & DISK_BIT(d))
+		if (known & (uint8_t)~(commit->submitted | commit->failed) & DISK_BIT(d))
 			write_state_to_disk(c, v, d);
 	rf_op_read(c, OP_STATES, v->number, 0, known | commit->failed);
 }

@@ -350,7 +350,7 @@ static void dispatch_completion(struct rf_core *c, const struct disk_op *op,
 				const uint8_t *read)
 {
 	static void (*const handlers[OP_LAST + 1])(
-		struct rf_core * c, struct volume * v, const struct disk_op *op,
+		struct rf_core *c, struct volume *v, const struct disk_op *op,
 		const uint8_t *read) = {[OP_OWN_SLOT] = rf_slot_on_read,
 					[OP_PEER_SLOT] = on_peer_slot_read,
 					[OP_OWN_BALLOT] = rf_self_repair_on_ballot_read,
@@ -598,7 +598,7 @@ void rf_push_slot(struct rf_core *c, uint32_t volume)
 
 static void retry_failed_push(struct rf_core *c, struct pushed_record *p)
 {
-	uint8_t free = (uint8_t) ~*get_busy_mask(c, p->purpose, p->volume, 0);
+	uint8_t free = (uint8_t)~*get_busy_mask(c, p->purpose, p->volume, 0);
 
 	for (uint32_t d = 0; d < c->disks; d++)
 		if (p->retry & free & DISK_BIT(d))

@@ -201,7 +201,7 @@ bool rf_reports_receive(struct area_state *p, const struct rf_datagram_info *fro
 			   offsetof(struct stored_report, services) + sizeof(new.services)) ||
 		    a->has_new_peer)
 			a->compared_ns = 0;
-		if (old->incarnation != new.incarnation &&new.condition.services)
+		if (old->incarnation != new.incarnation && new.condition.services)
 			note_equipped_peer(p, rf_get16(r->first) + i);
 		*old = new;
 		/* A handover must respect an obstacle as soon as the status shows it. */

@@ -72,7 +72,7 @@ struct rf_loop {
 		 * bits are private to the I/O engine.
 		 */
 		uint32_t flags;
-	} * queue;
+	} *queue;
 	unsigned queue_max, queued;
 	bool running;
 	uint32_t max_delay_us;

@@ -276,7 +276,7 @@ static void on_scrub_read(void *owner, uint32_t op, uint32_t disk, int status, b
 
 	(void)wrote;
 	if (status != -ETIME || late)
-		s->busy_disks &= (uint8_t) ~(1u << disk);
+		s->busy_disks &= (uint8_t)~(1u << disk);
 	/*
 	 * A read error may only mean that the disk is unreachable. A record is therefore marked
 	 * as unreadable only if a read of that single record fails with EIO.

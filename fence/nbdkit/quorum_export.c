@@ -108,9 +108,8 @@ static enum rf_quorum_verdict check_epoch_write(const struct record_write *c)
 	enum rf_quorum_verdict v =
 		check_owned_write(c, state == RF_EPOCH_CLAIMED || state == RF_EPOCH_RELEASED);
 
-	if (v == RF_QUORUM_OK && old &&
-	    old->epoch == new->epoch &&rf_get32(old->state) == RF_EPOCH_RELEASED &&state !=
-		    RF_EPOCH_RELEASED)
+	if (v == RF_QUORUM_OK && old && old->epoch == new->epoch &&
+	    rf_get32(old->state) == RF_EPOCH_RELEASED && state != RF_EPOCH_RELEASED)
 		return RF_QUORUM_ROLLBACK;
 	return v;
 }

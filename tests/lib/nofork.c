@@ -19,7 +19,7 @@ static int is_fork_disabled(void)
 
 __attribute__((visibility("default"))) pid_t fork(void)
 {
-	pid_t (*next)(void) = (pid_t(*)(void))dlsym(RTLD_NEXT, "fork");
+	pid_t (*next)(void) = (pid_t (*)(void))dlsym(RTLD_NEXT, "fork");
 
 	if (!is_fork_disabled())
 		return next();

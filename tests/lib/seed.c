@@ -31,11 +31,8 @@ struct field {
 	size_t offset, bytes;
 };
 
-#define F(kind, type, member)                                 \
-	{                                                     \
-		kind, #member, offsetof(struct type, member), \
-			sizeof(((struct type *)0)->member)    \
-	}
+#define F(kind, type, member) \
+	{kind, #member, offsetof(struct type, member), sizeof(((struct type *)0)->member)}
 
 static const struct field fields[] = {
 	F("slot", rf_slot, seq),

@@ -43,9 +43,9 @@ static enum rf_pr_status do_register(unsigned n, uint64_t old, uint64_t new)
 {
 	if (t.key[n] != old && !t.skips_key_check)
 		return RF_PR_CONFLICT;
-	if (!new &&t.holder == (int)n)
+	if (!new && t.holder == (int)n)
 		t.holder = find_next_holder(n);
-	t.was_released |= !new &&t.holder < 0;
+	t.was_released |= !new && t.holder < 0;
 	t.is_blocked[n] &= t.key[n] != 0;
 	t.key[n] = t.ignores_register ? t.key[n] : new;
 	t.generation++;

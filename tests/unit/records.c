@@ -313,10 +313,8 @@ static const struct field history_fields[] = {
 	{148, 8, 0x6f77742d65646f6e},
 };
 
-#define KIND(n, number)                                                                       \
-	{                                                                                     \
-#n, number, n##_sample, n##_encode, n##_decode, n##_fields, COUNT(n##_fields) \
-	}
+#define KIND(n, number) \
+	{#n, number, n##_sample, n##_encode, n##_decode, n##_fields, COUNT(n##_fields)}
 
 const struct kind fault_table[] = {
 	KIND(super, RF_KIND_SUPERBLOCK), KIND(slot, RF_KIND_SLOT),

@@ -22,14 +22,9 @@ struct claim_case {
 	enum rf_claim_verdict verdict;
 };
 
-#define MINE                                                                                   \
-	{                                                                                      \
-		.epoch = EPOCH, .owner = OWNER, .incarnation = LIFE, .state = RF_EPOCH_CLAIMED \
-	}
-#define SECTOR(e, o, life)                                                                   \
-	{                                                                                    \
-		.epoch = (e), .owner = (o), .incarnation = (life), .state = RF_EPOCH_CLAIMED \
-	}
+#define MINE {.epoch = EPOCH, .owner = OWNER, .incarnation = LIFE, .state = RF_EPOCH_CLAIMED}
+#define SECTOR(e, o, life) \
+	{.epoch = (e), .owner = (o), .incarnation = (life), .state = RF_EPOCH_CLAIMED}
 
 static const struct claim_case cases[] = {
 	{"the sector names exactly this owner and no ballot is later",

@@ -251,7 +251,7 @@ static void names_and_flags_are_unique(void **state)
 #define HEALTH_FLAG(flag, name, manual)                               \
 	if (flag) {                                                   \
 		assert_int_equal(__builtin_popcount(flag), 1);        \
-		assert_false(flags &(flag));                          \
+		assert_false(flags & (flag));                         \
 		assert_string_equal(rf_health_flag_name(flag), name); \
 		flags |= (flag);                                      \
 	}

@@ -365,10 +365,7 @@ static void poll_returns_for_other_descriptors(void **state)
 }
 
 #define WITH_LOOP(test) cmocka_unit_test_setup_teardown(test, start_with_loop, stop_helper)
-#define WITHOUT_LOOP(test)                                                         \
-	{                                                                          \
-#test "_without_loop", test, start_without_loop, stop_helper, NULL \
-	}
+#define WITHOUT_LOOP(test) {#test "_without_loop", test, start_without_loop, stop_helper, NULL}
 
 int main(void)
 {

@@ -47,7 +47,7 @@ static struct orders {
 					   this deadline. */
 	volatile uint64_t epoch_asked;  /* of the last STATE_GET or WORK_LIST */
 	volatile unsigned quiet;
-} * told;
+} *told;
 
 static char dir[64], path[96];
 static int listening;

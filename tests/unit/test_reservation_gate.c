@@ -110,11 +110,13 @@ static void stop_part(void *state)
 	close(get_part_fd(state));
 }
 
-#define PART(start_function)                                                               \
-	{                                                                                  \
-		.start = (start_function), .get_caps = get_part_caps, .serve = serve_part, \
-		.event_fd = get_part_fd, .read_event = read_part_event, .stop = stop_part  \
-	}
+#define PART(start_function)            \
+	{.start = (start_function),     \
+	 .get_caps = get_part_caps,     \
+	 .serve = serve_part,           \
+	 .event_fd = get_part_fd,       \
+	 .read_event = read_part_event, \
+	 .stop = stop_part}
 const struct rf_driver rf_driver_array = PART(start_array), rf_driver_gate = PART(start_gate);
 
 void rf_dm_share_library(void)

@@ -35,7 +35,7 @@ static struct {
 	uint64_t counter[4], time[4];
 	uint64_t vm_generation_counter;
 	uint8_t rest[PAGE_BYTES - 112];
-} * page;
+} *page;
 
 static int page_of_the_hypervisor(void **state)
 {

@@ -53,9 +53,8 @@ static void send_command(int fd, uint8_t opcode, uint8_t action, uint64_t own, u
 	uint64_t list[3] = {htobe64(own), htobe64(other),
 			    htobe64(action == REGISTER ? 1 << 24 : 0)};
 	unsigned bytes = is_out ? sizeof(list) : sizeof(data);
-	uint8_t sense[64],
-		cdb[10] = {opcode, action, is_out ? 5 : 0, [7] = (uint8_t)(bytes >> 8),
-			   (uint8_t)bytes};
+	uint8_t sense[64], cdb[10] = {opcode, action, is_out ? 5 : 0,
+				      [7] = (uint8_t)(bytes >> 8), (uint8_t)bytes};
 	struct sg_io_hdr io = {.interface_id = 'S',
 			       .dxfer_direction = is_out ? SG_DXFER_TO_DEV : SG_DXFER_FROM_DEV,
 			       .cmd_len = sizeof(cdb),

@@ -26,8 +26,8 @@ const char *area_place_name(unsigned place)
 
 const char *quorum_rule_name(unsigned rule)
 {
-	static const char *const t[] = {
-		[RF_QUORUM_MAJORITY] = "majority", [RF_QUORUM_SURVIVORS] = "survivors"};
+	static const char *const t[] = {[RF_QUORUM_MAJORITY] = "majority",
+					[RF_QUORUM_SURVIVORS] = "survivors"};
 
 	return lookup_enum_name(t, COUNT(t), rule);
 }

@@ -21,7 +21,7 @@
 /* The processes that a command forks share this state. It is NULL until out_begin(). */
 static struct {
 	bool has_changed, is_printed;
-} * report;
+} *report;
 static struct json_object *pending_doc;
 
 struct json_object *out_doc(void)

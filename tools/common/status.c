@@ -21,7 +21,7 @@ static void *grow_array(void *array, unsigned *count, size_t bytes)
 
 /* Returns a pointer to a new last element of `array`. */
 #define APPEND(array, count) \
-	((array) = grow_array(array, &(count), sizeof(*(array))), &(array)[(count)-1])
+	((array) = grow_array(array, &(count), sizeof(*(array))), &(array)[(count) - 1])
 
 static enum rf_status_object find_object_kind(const char *name)
 {

@@ -104,7 +104,7 @@ struct control_status {
 	struct standby_report {
 		const char *service, *host;
 		int64_t last_run_ms; /* A Unix time; 0 = this host has seen no run. */
-	} * standby;
+	} *standby;
 };
 
 /* Adds the entries of a VALUES row to the status. */

@@ -93,10 +93,8 @@ int rf_ctl_send(int fd, struct rf_ctl_request *q, const void *data, size_t bytes
 }
 
 #define STRING_FIELDS_MAX 3
-#define STRING_FIELD(type, member)                                                \
-	{                                                                         \
-		offsetof(struct type, member), sizeof(((struct type *)0)->member) \
-	}
+#define STRING_FIELD(type, member) \
+	{offsetof(struct type, member), sizeof(((struct type *)0)->member)}
 
 /* Lists the size of each kind of packet and the positions of its string fields. */
 static const struct {

@@ -59,7 +59,7 @@ struct rfl_pool_call {
 		struct rf_ctl_device device;
 		struct rf_ctl_host host;
 		struct rf_ctl_holder holder;
-	} * row;
+	} *row;
 	size_t rows, capacity;
 	bool is_out_of_memory;
 };

@@ -25,7 +25,7 @@ static struct abbreviation {
 	 */
 	unsigned number;
 	char *name, *path;
-} * abbreviations;
+} *abbreviations;
 
 int rf_blockdev_abbreviate(char *name, size_t name_bytes, const char *path)
 {

@@ -88,7 +88,7 @@ const struct config_key rf_config_keys[] = {
 	{SECTION_HEALTH, "failures", TYPE_NUMBER, CONFIG_FIELD(hooks.health_failures), 0,
 	 RF_HEALTH_FAILURES_MAX, NULL, NULL},
 	{SECTION_HEALTH, "window", TYPE_DURATION, CONFIG_FIELD(hooks.health_window_ms), 100,
-	 2 * RF_HEALTH_FAILURES_MAX *HOUR_MS, NULL, NULL},
+	 2 * RF_HEALTH_FAILURES_MAX * HOUR_MS, NULL, NULL},
 	{SECTION_HEALTH, "start-period", TYPE_DURATION, CONFIG_FIELD(hooks.health_start_ms),
 	 100, 24 * HOUR_MS, NULL, NULL},
 	{SECTION_HEALTH, "handovers-per-hour", TYPE_NUMBER,

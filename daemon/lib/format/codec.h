@@ -235,10 +235,7 @@ enum rf_record_verdict rf_super_decode(const void *record, struct rf_super *out)
 		return rf_record_decode(record, id, (struct rf_record_id)place, out,           \
 					sizeof(*out));                                         \
 	}
-#define RF_AT(...)          \
-	{                   \
-		__VA_ARGS__ \
-	}
+#define RF_AT(...) {__VA_ARGS__}
 
 RF_CODEC(slot, rf_slot, RF_AT(RF_KIND_SLOT, 0, node, 0), uint32_t node)
 RF_CODEC(mailbox, rf_mailbox, RF_AT(RF_KIND_MAILBOX, 0, node, 0), uint32_t node)
@@ -386,7 +383,7 @@ static inline void rf_bit_set(uint8_t *map, uint32_t bit, bool on)
 	if (on)
 		map[bit / 8] |= (uint8_t)(1u << (bit % 8));
 	else
-		map[bit / 8] &= (uint8_t) ~(1u << (bit % 8));
+		map[bit / 8] &= (uint8_t)~(1u << (bit % 8));
 }
 
 static inline uint32_t rf_bitmap_count(const uint8_t *map, uint32_t bits)

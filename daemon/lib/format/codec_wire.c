@@ -10,17 +10,21 @@
 #include "fields.h"
 
 #define SIZE(type, member) sizeof(((struct type *)0)->member)
-#define PAIR(kind, in, as, member, type)                                                    \
-	{                                                                                   \
-#member, RF_FIELD_##type, offsetof(struct rf_wire_##kind, member),          \
-			SIZE(rf_wire_##kind, member), offsetof(struct in, as), SIZE(in, as) \
-	}
+#define PAIR(kind, in, as, member, type)          \
+	{#member,                                 \
+	 RF_FIELD_##type,                         \
+	 offsetof(struct rf_wire_##kind, member), \
+	 SIZE(rf_wire_##kind, member),            \
+	 offsetof(struct in, as),                 \
+	 SIZE(in, as)}
 #define W(kind, member) PAIR(kind, rf_msg, kind.member, member, UINT)
-#define ZERO(kind)                                                            \
-	{                                                                     \
-		"zero", RF_FIELD_ZERO, offsetof(struct rf_wire_##kind, zero), \
-			SIZE(rf_wire_##kind, zero), 0, 0                      \
-	}
+#define ZERO(kind)                              \
+	{"zero",                                \
+	 RF_FIELD_ZERO,                         \
+	 offsetof(struct rf_wire_##kind, zero), \
+	 SIZE(rf_wire_##kind, zero),            \
+	 0,                                     \
+	 0}
 
 static const struct rf_field heartbeat_fields[] = {
 	W(heartbeat, slot_seq),

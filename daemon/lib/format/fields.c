@@ -11,16 +11,15 @@
  * F() describes a field that also exists in the decoded structure. N() describes a field that
  * exists only on disk.
  */
-#define F(record, member, in, as, name, kind)                                                 \
-	{                                                                                     \
-		name, RF_FIELD_##kind, offsetof(struct record, member), SIZE(record, member), \
-			offsetof(struct in, as), SIZE(in, as)                                 \
-	}
-#define N(record, member, name, kind)                                                         \
-	{                                                                                     \
-		name, RF_FIELD_##kind, offsetof(struct record, member), SIZE(record, member), \
-			0, 0                                                                  \
-	}
+#define F(record, member, in, as, name, kind) \
+	{name,                                \
+	 RF_FIELD_##kind,                     \
+	 offsetof(struct record, member),     \
+	 SIZE(record, member),                \
+	 offsetof(struct in, as),             \
+	 SIZE(in, as)}
+#define N(record, member, name, kind) \
+	{name, RF_FIELD_##kind, offsetof(struct record, member), SIZE(record, member), 0, 0}
 
 const struct rf_field rf_field_header[] = {
 #define H(member, name, kind) N(rf_disk_header, member, name, kind)

@@ -66,9 +66,9 @@ const char *rf_walk_read_link_ms(const char *dir, uint64_t *ms);
  * Record that `device` can delay a write by `ms` for the reason `cause`. The result keeps only
  * the longest delay for each reason. Returns `ms`.
  */
-__attribute__((format(printf, 6, 7))) uint64_t rf_walk_record_timeout(
-	struct inflight_walk *w, enum rf_flight_cause cause, const char *device, uint64_t ms,
-	uint32_t tries, const char *setting, ...);
+__attribute__((format(printf, 6, 7))) uint64_t
+rf_walk_record_timeout(struct inflight_walk *w, enum rf_flight_cause cause, const char *device,
+		       uint64_t ms, uint32_t tries, const char *setting, ...);
 /* Record and return the link timeout of the transport object at `dir`; 0 if it has none. */
 uint64_t rf_walk_record_link(struct inflight_walk *w, const char *class, const char *dir);
 /*

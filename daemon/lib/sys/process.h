@@ -20,10 +20,7 @@
 #define RF_CHILD_SETUP_FAILED 127
 
 /* Initializes rf_child.fds. */
-#define RF_FDS(...)                                                       \
-	{                                                                 \
-		{__VA_ARGS__}, sizeof((int[]){__VA_ARGS__}) / sizeof(int) \
-	}
+#define RF_FDS(...) {{__VA_ARGS__}, sizeof((int[]){__VA_ARGS__}) / sizeof(int)}
 /* Initializes rf_child.fds with the standard streams, and with `fd` as RF_CHILD_FD. */
 #define RF_STREAMS_AND(fd) RF_FDS(RF_INHERIT, RF_INHERIT, RF_INHERIT, fd)
 

@@ -18,7 +18,7 @@ void pool_note_write(struct sim *w, struct host *h, uint32_t disk, const uint8_t
 	old->submitted_at = submitted_at;
 	old->landed_at = w->now;
 	memcpy(old->data, cell, sizeof(old->data));
-	pool_host(h)->repeated[old->bucket] &= (uint8_t) ~(1u << disk);
+	pool_host(h)->repeated[old->bucket] &= (uint8_t)~(1u << disk);
 }
 
 static const struct old_write *get_old_write(const struct pool_host *p, uint32_t age)

@@ -39,7 +39,7 @@ struct options {
 static struct sums { /* All jobs share these totals. */
 	uint64_t next, seeds, violations;
 	struct sim_counters tally;
-} * sums;
+} *sums;
 
 static void add(uint64_t *sum, uint64_t n)
 {

@@ -64,8 +64,8 @@ void complete_sg_io(struct sg_io_hdr *io, const struct result *r)
 	io->driver_status = io->sb_len_wr = 0;
 	io->resid = (int)io->dxfer_len;
 	if (io->status == SAM_CHECK) {
-		const uint8_t sense[18] = {
-			0x70, [2] = a->sense, [7] = 10, [12] = a->asc, [13] = a->ascq};
+		const uint8_t sense[18] = {0x70, [2] = a->sense, [7] = 10, [12] = a->asc,
+					   [13] = a->ascq};
 
 		io->driver_status = 8; /* DRIVER_SENSE */
 		io->sb_len_wr = io->mx_sb_len < sizeof(sense) ? io->mx_sb_len : sizeof(sense);

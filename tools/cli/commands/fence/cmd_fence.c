@@ -26,11 +26,9 @@
 static bool wait_wanted, force, timeout_given;
 static uint32_t timeout_ms;
 
-#define TIMEOUT_OPT                                                                           \
-	{                                                                                     \
-		"timeout", "TIME", "Give up after TIME; see the manual page for the default", \
-			OPT_SEC, &timeout_ms, &timeout_given                                  \
-	}
+#define TIMEOUT_OPT                                                                         \
+	{"timeout", "TIME",      "Give up after TIME; see the manual page for the default", \
+	 OPT_SEC,   &timeout_ms, &timeout_given}
 
 static const struct opt fence_opts[] = {
 	{"wait", NULL, "Wait until the node is verified to have stopped", OPT_FLAG,

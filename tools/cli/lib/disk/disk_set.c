@@ -31,7 +31,7 @@ const char *const *disk_resolve_paths(const char *const *paths, unsigned *count)
 		struct found_paths *before;
 		struct rf_redirect route;
 		const char *path[RF_DISKS_MAX];
-	} * last;
+	} *last;
 	struct found_paths *now = check_alloc(calloc(1, sizeof(*now)));
 	const struct rf_area *area;
 	unsigned n = 0;

@@ -21,7 +21,7 @@
 static struct worker_state {
 	_Atomic uint64_t deadline_ns;
 	char activity[512];
-} * shared;
+} *shared;
 
 void worker_extend_deadline(uint64_t ns)
 {

@@ -53,10 +53,8 @@ struct format_request {
 	 */
 	const struct timing_site *site;
 };
-#define FORMAT_REQUEST_DEFAULTS                                                        \
-	{                                                                              \
-		.history = FORMAT_HISTORY_DEFAULT, .state_bytes = FORMAT_STATE_DEFAULT \
-	}
+#define FORMAT_REQUEST_DEFAULTS \
+	{.history = FORMAT_HISTORY_DEFAULT, .state_bytes = FORMAT_STATE_DEFAULT}
 
 struct format_plan {
 	unsigned disks;

@@ -354,7 +354,7 @@ static void verify_volume(struct volume_check *w)
 void verify_volumes(const struct disk_set *set, struct findings *out)
 {
 	struct volume_check *w = check_alloc(calloc(1, sizeof(*w)));
-	char(*names)[RF_NAME_BYTES] = check_alloc(calloc(RF_VOLUMES_MAX, RF_NAME_BYTES));
+	char (*names)[RF_NAME_BYTES] = check_alloc(calloc(RF_VOLUMES_MAX, RF_NAME_BYTES));
 
 	w->set = set;
 	w->out = out;
