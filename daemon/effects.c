@@ -195,8 +195,8 @@ static int effect_send_message(void *ctx, const struct rf_effect *e)
 	return 0;
 }
 
-_Static_assert(RF_EXIT_MESSAGES == RF_EXIT_MESSAGE_KINDS,
-	       "RF_EXIT_MESSAGES must equal RF_EXIT_MESSAGE_KINDS");
+static_assert(RF_EXIT_MESSAGES == RF_EXIT_MESSAGE_KINDS,
+	      "RF_EXIT_MESSAGES must equal RF_EXIT_MESSAGE_KINDS");
 
 static void effect_set_exit_message(void *ctx, const struct rf_effect *e)
 {

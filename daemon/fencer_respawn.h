@@ -15,7 +15,6 @@
 #ifndef RF_DAEMON_FENCER_RESPAWN_H
 #define RF_DAEMON_FENCER_RESPAWN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct daemon;

@@ -13,7 +13,6 @@
 #ifndef RF_DAEMON_CONTROL_SERVER_H
 #define RF_DAEMON_CONTROL_SERVER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -23,7 +23,7 @@
 
 static void encode_own_ballot(struct rf_core *c, struct volume *v)
 {
-	_Alignas(8) uint8_t record[RF_RECORD_BYTES];
+	alignas(8) uint8_t record[RF_RECORD_BYTES];
 
 	rf_assert(!v->ballot.is_lost);
 	rf_ballot_encode(record, &c->super.id, v->number, c->me, &v->ballot.record);

@@ -21,7 +21,7 @@
  * restart, they delay only other lock writes, so that the host keeps its heartbeat.
  */
 #define RF_LOCK_WRITE_IN_FLIGHT 0x80u
-_Static_assert(RF_LOCK_WRITE_IN_FLIGHT >> RF_DISKS_MAX, "The bit must not belong to a disk");
+static_assert(RF_LOCK_WRITE_IN_FLIGHT >> RF_DISKS_MAX, "The bit must not belong to a disk");
 
 /*
  * Holds the Disk Paxos fields of this node's ballot record. The record also identifies the
@@ -82,9 +82,9 @@ struct rf_core_checkpoint {
 	struct rf_checkpoint_volume volume[];
 };
 
-_Static_assert(sizeof(struct rf_core_checkpoint) == 592 &&
-		       sizeof(struct rf_checkpoint_volume) == 264,
-	       "The checkpoint layout has changed. Increase RF_CHECKPOINT_VERSION.");
+static_assert(sizeof(struct rf_core_checkpoint) == 592 &&
+		      sizeof(struct rf_checkpoint_volume) == 264,
+	      "The checkpoint layout has changed. Increase RF_CHECKPOINT_VERSION.");
 
 static inline size_t rf_core_checkpoint_bytes(uint32_t volumes)
 {

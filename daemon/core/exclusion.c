@@ -13,7 +13,7 @@
 void rf_epoch_sector_update(struct rf_core *c, struct volume *v, uint32_t state)
 {
 	struct rf_epoch *r = &v->sector_record;
-	_Alignas(8) uint8_t record[RF_RECORD_BYTES];
+	alignas(8) uint8_t record[RF_RECORD_BYTES];
 
 	/*
 	 * Only the owner of an epoch may mark it as CLAIMED on disk. The owner may mark it as

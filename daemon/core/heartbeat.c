@@ -158,7 +158,7 @@ static bool may_free_slot(const struct rf_core *c)
 static void encode_slot(struct rf_core *c)
 {
 	struct rf_slot *s = &c->slot.record;
-	_Alignas(8) uint8_t record[RF_RECORD_BYTES];
+	alignas(8) uint8_t record[RF_RECORD_BYTES];
 
 	rf_assert(c->io.slot.version == c->slot.seq + 1);
 	memset(s, 0, sizeof(*s));

@@ -23,7 +23,7 @@ static void write_history_entry(struct rf_core *c, struct volume *v)
 {
 	struct rf_history *h = &v->leadership.history;
 	uint32_t index = (uint32_t)(v->leadership.epoch % c->super.history);
-	_Alignas(8) uint8_t record[RF_RECORD_BYTES];
+	alignas(8) uint8_t record[RF_RECORD_BYTES];
 
 	rf_assert(v->leadership.epoch &&
 		  (v->role == RF_ROLE_ACTIVE || v->role == RF_ROLE_FOLLOWER));

@@ -81,9 +81,9 @@ struct locks {
 	uint64_t timeout_ns; /* Time at which a request needs the next step. */
 };
 
-#define rf_each_lock_request(c, r)                                    \
-	for (__typeof__(*(c)->locks.request) *r = (c)->locks.request; \
-	     r < (c)->locks.request + (c)->locks.end; r++)            \
+#define rf_each_lock_request(c, r)                                \
+	for (typeof(*(c)->locks.request) *r = (c)->locks.request; \
+	     r < (c)->locks.request + (c)->locks.end; r++)        \
 		if (r->attempt)
 
 void rf_locks_init(struct rf_core *c, struct lock_request *requests, struct lock_view *views);

@@ -3,7 +3,6 @@
 #ifndef RF_DAEMON_FAULTS_DISK_FAULTS_H
 #define RF_DAEMON_FAULTS_DISK_FAULTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

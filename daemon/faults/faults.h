@@ -6,7 +6,6 @@
 #ifndef RF_DAEMON_FAULTS_FAULTS_H
 #define RF_DAEMON_FAULTS_FAULTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -19,7 +19,7 @@
 /* A request key is the index of an area, or RF_AREAS_MAX plus the index of a volume. */
 #define PATH_KEYS (RF_AREAS_MAX + RF_CONFIG_VOLUMES_MAX)
 
-_Static_assert(RF_DISKS_MAX <= RF_DEVICES_MAX, "A reply must have space for all quorum disks");
+static_assert(RF_DISKS_MAX <= RF_DEVICES_MAX, "A reply must have space for all quorum disks");
 
 struct path_reply {
 	struct rf_path_count count[RF_DEVICES_MAX];

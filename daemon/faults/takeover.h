@@ -3,8 +3,6 @@
 #ifndef RF_DAEMON_FAULTS_TAKEOVER_H
 #define RF_DAEMON_FAULTS_TAKEOVER_H
 
-#include <stdbool.h>
-
 #include "ringfence/fence.h"
 
 struct rf_fault_report;

@@ -3,7 +3,6 @@
 #ifndef RF_DAEMON_HEALTH_CHECK_RESULTS_H
 #define RF_DAEMON_HEALTH_CHECK_RESULTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemon/core/core.h"

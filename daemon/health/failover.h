@@ -6,7 +6,6 @@
 #ifndef RF_DAEMON_HEALTH_FAILOVER_H
 #define RF_DAEMON_HEALTH_FAILOVER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct daemon;

@@ -130,7 +130,7 @@ static void log_slow_step(struct daemon *d, uint32_t volume, uint64_t now_ns)
 		[RF_ROLE_ACTIVE] = "its services to start",
 		[RF_ROLE_CLOSING] = "its services and its last writes to end",
 	};
-	__typeof__(*fault_state) *s = &fault_state[volume];
+	typeof(*fault_state) *s = &fault_state[volume];
 	const struct volume_state *m = &d->volume_state[volume];
 	struct rf_core_volume v;
 

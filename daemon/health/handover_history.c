@@ -10,8 +10,8 @@
 #include "daemon/node/daemon.h"
 #include "handover_history.h"
 
-_Static_assert(RF_HEALTH_HANDOVERS_MAX <= RF_PAST_HANDOVERS,
-	       "The core must be able to count up to handovers-per-hour");
+static_assert(RF_HEALTH_HANDOVERS_MAX <= RF_PAST_HANDOVERS,
+	      "The core must be able to count up to handovers-per-hour");
 
 static struct history_scan {
 	bool is_running, has_failed;

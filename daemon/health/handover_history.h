@@ -7,7 +7,6 @@
 #ifndef RF_DAEMON_HEALTH_HANDOVER_HISTORY_H
 #define RF_DAEMON_HEALTH_HANDOVER_HISTORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct daemon;

@@ -3,8 +3,6 @@
 #ifndef RF_DAEMON_HEALTH_HEALTH_H
 #define RF_DAEMON_HEALTH_HEALTH_H
 
-#include <stdbool.h>
-
 struct daemon;
 
 /* ---- fault_notify.c ---- */

@@ -12,7 +12,6 @@
 #ifndef RF_DAEMON_HEALTH_NETWORK_FAULTS_H
 #define RF_DAEMON_HEALTH_NETWORK_FAULTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct daemon;

@@ -8,7 +8,6 @@
 #ifndef RF_DAEMON_HEALTH_UNICAST_FALLBACK_H
 #define RF_DAEMON_HEALTH_UNICAST_FALLBACK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

@@ -113,8 +113,7 @@ static int resolve_hook_user(struct rf_hooks_setup *s, char *err, size_t bytes)
 	return 0;
 }
 
-__attribute__((noreturn)) static void become_runner(const struct rf_hooks_setup *setup,
-						    int delay_ms)
+[[noreturn]] static void become_runner(const struct rf_hooks_setup *setup, int delay_ms)
 {
 	poll(NULL, 0, delay_ms);
 	rf_hooks_runner_main(setup, RF_HOOKS_SOCKET_FD);

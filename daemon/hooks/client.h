@@ -19,7 +19,6 @@
 #ifndef RF_DAEMON_HOOKS_CLIENT_H
 #define RF_DAEMON_HOOKS_CLIENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -23,7 +23,7 @@
 
 #define LINES_PER_SECOND 200
 
-_Static_assert(RF_HOOKS_SOCKET_FD == RF_CHILD_FD, "rf_runner_fork() keeps the socket open.");
+static_assert(RF_HOOKS_SOCKET_FD == RF_CHILD_FD, "rf_runner_fork() keeps the socket open.");
 
 struct rf_runner rf_runner;
 
@@ -253,8 +253,7 @@ static void close_job_pipes(const struct hook_job *own)
 			close_fds((int[]){j->output_fd, j->status_fd, j->lease_fd}, 3);
 }
 
-__attribute__((noreturn)) static void run_job_child(struct hook_job *own, struct job_fds *e,
-						    pid_t runner)
+[[noreturn]] static void run_job_child(struct hook_job *own, struct job_fds *e, pid_t runner)
 {
 	close_job_pipes(own);
 	e->out = move_fd_up(e->out);

@@ -55,6 +55,6 @@ typedef void rf_monitor_fn(void *ctx, const struct rf_monitor_report *report);
 
 /* Sends a finding to the daemon, and waits while the socket is full. */
 void rf_monitor_send(const struct rf_monitor_report *report);
-__attribute__((noreturn)) void rf_monitor_main(void);
+[[noreturn]] void rf_monitor_main(void);
 
 #endif

@@ -130,14 +130,14 @@ struct rf_tree;
  * orphans of the scripts (PR_SET_CHILD_SUBREAPER) and exits after the last one. If the runner
  * dies, the subreaper kills the event's processes and removes their cgroup.
  */
-__attribute__((noreturn)) void rf_hooks_reaper_main(pid_t runner, struct rf_tree *tree,
-						    void (*event)(void *arg), void *arg);
+[[noreturn]] void rf_hooks_reaper_main(pid_t runner, struct rf_tree *tree,
+				       void (*event)(void *arg), void *arg);
 
 /*
  * Runs the hook runner. It serves requests on `fd` until the other end is closed, then
  * terminates all jobs and exits.
  */
-__attribute__((noreturn)) void rf_hooks_runner_main(const struct rf_hooks_setup *setup, int fd);
+[[noreturn]] void rf_hooks_runner_main(const struct rf_hooks_setup *setup, int fd);
 
 /*
  * Runs the scripts of one hook event in sorted order, or the health command if `call` is NULL.
@@ -145,9 +145,9 @@ __attribute__((noreturn)) void rf_hooks_runner_main(const struct rf_hooks_setup 
  * exits with the status of the first script that failed, or with 126 if a script or directory
  * is unsafe or unreadable.
  */
-__attribute__((noreturn)) void rf_hooks_event_main(const struct rf_hooks_setup *setup,
-						   const struct rf_hooks_call *call,
-						   bool is_state_unreadable);
+[[noreturn]] void rf_hooks_event_main(const struct rf_hooks_setup *setup,
+				      const struct rf_hooks_call *call,
+				      bool is_state_unreadable);
 
 struct rf_script_list {
 	char *paths; /* An argz(3) vector in the order of execution, which the caller frees. */

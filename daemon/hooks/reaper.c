@@ -28,8 +28,8 @@ static bool reap_hook_children(pid_t event)
 	return pid == 0 || errno != ECHILD;
 }
 
-__attribute__((noreturn)) static void reap_until_empty(pid_t event, struct rf_tree *tree,
-						       const sigset_t *signals)
+[[noreturn]] static void reap_until_empty(pid_t event, struct rf_tree *tree,
+					  const sigset_t *signals)
 {
 	const struct timespec retry = {.tv_nsec = KILL_RETRY_NS};
 	bool runner_gone = false;

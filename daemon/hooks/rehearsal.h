@@ -8,6 +8,6 @@
 #define RF_DAEMON_HOOKS_REHEARSAL_H
 
 /* Runs the process. It uses the hook settings that were current when it was forked. */
-__attribute__((noreturn)) void rf_rehearsal_main(void);
+[[noreturn]] void rf_rehearsal_main(void);
 
 #endif

@@ -448,7 +448,7 @@ static void wait_for_runner_events(uint64_t until_ns)
 }
 
 /* Terminates all jobs and exits. No hook may keep running after the daemon has exited. */
-__attribute__((noreturn)) static void terminate_all_and_exit(void)
+[[noreturn]] static void terminate_all_and_exit(void)
 {
 	bool alive = true;
 

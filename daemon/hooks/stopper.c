@@ -79,8 +79,7 @@ static void write_back_and_unmount(struct hook_stop_packet *q, struct rf_unit_st
 				 *warning ? warning : units->defect);
 }
 
-__attribute__((noreturn)) static void run_stopper(struct hook_stop_packet *q,
-						  const sigset_t *go)
+[[noreturn]] static void run_stopper(struct hook_stop_packet *q, const sigset_t *go)
 {
 	const struct timespec interval = {.tv_nsec = REPORT_INTERVAL_MS * 1000000};
 	struct rf_unit_stop units = {.volume = q->order.name,

@@ -12,9 +12,9 @@
 #define RECEIVE_BUFFERS 64u
 #define BUFFER_GROUP 1
 
-_Static_assert(RF_COMPLETION_MORE == IORING_CQE_F_MORE,
-	       "RF_COMPLETION_MORE must equal IORING_CQE_F_MORE, because the event loop uses "
-	       "the flags of io_uring completions without converting them");
+static_assert(RF_COMPLETION_MORE == IORING_CQE_F_MORE,
+	      "RF_COMPLETION_MORE must equal IORING_CQE_F_MORE, because the event loop uses "
+	      "the flags of io_uring completions without converting them");
 
 struct uring {
 	struct io_uring ring;

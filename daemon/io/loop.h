@@ -11,7 +11,6 @@
 #ifndef RF_DAEMON_IO_LOOP_H
 #define RF_DAEMON_IO_LOOP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>

@@ -3,7 +3,6 @@
 #ifndef RF_DAEMON_IO_SD_NOTIFY_H
 #define RF_DAEMON_IO_SD_NOTIFY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

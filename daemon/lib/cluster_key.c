@@ -22,10 +22,10 @@
 #define MAC_BYTES 16u
 #define MAC_HEX (2 * MAC_BYTES)
 
-_Static_assert(crypto_kdf_KEYBYTES == RF_KEY_BYTES,
-	       "a cluster key must have the size of a libsodium key-derivation key");
-_Static_assert(MAC_BYTES >= crypto_generichash_BYTES_MIN,
-	       "the MAC must be at least as long as the shortest libsodium hash");
+static_assert(crypto_kdf_KEYBYTES == RF_KEY_BYTES,
+	      "a cluster key must have the size of a libsodium key-derivation key");
+static_assert(MAC_BYTES >= crypto_generichash_BYTES_MIN,
+	      "the MAC must be at least as long as the shortest libsodium hash");
 
 static const char *const kind_names[] = {
 	[RF_CONN_DATA] = "data",

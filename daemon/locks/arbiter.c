@@ -15,8 +15,8 @@
 /* No event reports that a row was read, so an offer is polled, at first after this time. */
 #define OFFER_POLL_NS 50000u
 
-_Static_assert(ACQUISITIONS_MAX >= RF_CONTROL_CLIENTS_MAX,
-	       "a request must not wait behind requests for other locks");
+static_assert(ACQUISITIONS_MAX >= RF_CONTROL_CLIENTS_MAX,
+	      "a request must not wait behind requests for other locks");
 
 /* ---- The table of the local owners of a pool's locks ---- */
 

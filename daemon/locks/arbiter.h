@@ -51,8 +51,8 @@ struct rf_lock_owners {
 	char name[RF_HOST_LOCKS_MAX][RF_LOCK_NAME_BYTES];
 };
 
-_Static_assert(sizeof(struct rf_lock_owners) == 16 + 320 * 16 + 4096 * 144,
-	       "a change of layout requires a new RF_CHECKPOINT_VERSION");
+static_assert(sizeof(struct rf_lock_owners) == 16 + 320 * 16 + 4096 * 144,
+	      "a change of layout requires a new RF_CHECKPOINT_VERSION");
 
 /* The entries for one lock, as seen by one session. A pointer is NULL if there is no entry. */
 struct rf_lock_match {

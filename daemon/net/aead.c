@@ -54,8 +54,8 @@ int rf_aead_create(struct rf_aead **aead, uint64_t incarnation, uint64_t salt)
 {
 	struct rf_aead *s;
 
-	_Static_assert(crypto_aead_xchacha20poly1305_ietf_ABYTES == RF_WIRE_TAG_BYTES, "tag");
-	_Static_assert(crypto_aead_xchacha20poly1305_ietf_NPUBBYTES == 24, "nonce");
+	static_assert(crypto_aead_xchacha20poly1305_ietf_ABYTES == RF_WIRE_TAG_BYTES, "tag");
+	static_assert(crypto_aead_xchacha20poly1305_ietf_NPUBBYTES == 24, "nonce");
 	if (sodium_init() < 0)
 		return -EIO;
 	s = calloc(1, sizeof(*s));

@@ -7,7 +7,6 @@
 #ifndef RF_DAEMON_NET_AEAD_H
 #define RF_DAEMON_NET_AEAD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

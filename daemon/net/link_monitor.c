@@ -29,7 +29,7 @@ static int handle_netlink_message(const struct nlmsghdr *h, void *monitor)
 static void on_netlink_readable(struct rf_op *op, int res, bool more)
 {
 	struct rf_link_monitor *l = op->owner;
-	_Alignas(struct nlmsghdr) char buffer[8192];
+	alignas(struct nlmsghdr) char buffer[8192];
 
 	(void)res;
 	for (;;) {

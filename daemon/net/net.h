@@ -12,15 +12,13 @@
 #ifndef RF_DAEMON_NET_NET_H
 #define RF_DAEMON_NET_NET_H
 
-#include <stdbool.h>
-
 #include "daemon/lib/config/sections.h"
 #include "daemon/io/loop.h"
 
 /* A destination address, with a control message that selects the outgoing interface. */
 struct rf_net_path {
 	union rf_net_addr to;
-	_Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(struct in6_pktinfo))];
+	alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof(struct in6_pktinfo))];
 	size_t control_bytes;
 };
 #define RF_NET_PATHS_MAX (RF_NET_GROUPS_MAX * RF_NET_INTERFACES_MAX + RF_NET_PEERS_MAX)

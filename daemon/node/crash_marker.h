@@ -16,7 +16,6 @@
 #ifndef RF_DAEMON_NODE_CRASH_MARKER_H
 #define RF_DAEMON_NODE_CRASH_MARKER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

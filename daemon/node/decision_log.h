@@ -7,7 +7,6 @@
 #ifndef RF_DAEMON_NODE_DECISION_LOG_H
 #define RF_DAEMON_NODE_DECISION_LOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "decision_text.h"

@@ -13,7 +13,6 @@
 #ifndef RF_DAEMON_NODE_GROUP_H
 #define RF_DAEMON_NODE_GROUP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct volume_state;

@@ -66,7 +66,7 @@ uint64_t rf_handover_get_obstacles(void *ctx, uint32_t volume, uint32_t node)
 	struct rf_core_volume v;
 	uint64_t obstacles = 0;
 
-	_Static_assert(RF_OBSTACLE_COUNT <= 64, "Each obstacle needs a bit.");
+	static_assert(RF_OBSTACLE_COUNT <= 64, "Each obstacle needs a bit.");
 	rf_volume_core_view(m, &v);
 	for (uint32_t i = 1; i <= m->area_state->area.super.id.nodes; i++)
 		if (i != v.owner && (!node || i == node) && get_obstacle(m, i))

@@ -9,7 +9,6 @@
 #ifndef RF_DAEMON_NODE_PAUSE_H
 #define RF_DAEMON_NODE_PAUSE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct daemon;

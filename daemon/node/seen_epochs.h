@@ -14,7 +14,6 @@
 #ifndef RF_DAEMON_NODE_SEEN_EPOCHS_H
 #define RF_DAEMON_NODE_SEEN_EPOCHS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

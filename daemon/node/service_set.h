@@ -3,7 +3,6 @@
 #ifndef RF_DAEMON_NODE_SERVICE_SET_H
 #define RF_DAEMON_NODE_SERVICE_SET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* struct rf_wire_services describes the checksums. */

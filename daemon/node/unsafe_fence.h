@@ -9,8 +9,6 @@
 #ifndef RF_DAEMON_NODE_UNSAFE_FENCE_H
 #define RF_DAEMON_NODE_UNSAFE_FENCE_H
 
-#include <stdbool.h>
-
 struct volume_state;
 
 /*

@@ -7,8 +7,6 @@
 #ifndef RF_DAEMON_RELOAD_PEER_NAMES_H
 #define RF_DAEMON_RELOAD_PEER_NAMES_H
 
-#include <stdbool.h>
-
 #include "daemon/lib/config/sections.h"
 
 struct daemon;

@@ -87,9 +87,9 @@ struct rf_daemon_checkpoint {
 	struct rf_saved_volume volume[];
 };
 
-_Static_assert(sizeof(struct rf_daemon_checkpoint) == 48 + 32 * RF_AREAS_MAX + 16 + 320 * 24 &&
-		       sizeof(struct rf_saved_volume) == 320,
-	       "a change of layout requires a new RF_CHECKPOINT_VERSION");
+static_assert(sizeof(struct rf_daemon_checkpoint) == 48 + 32 * RF_AREAS_MAX + 16 + 320 * 24 &&
+		      sizeof(struct rf_saved_volume) == 320,
+	      "a change of layout requires a new RF_CHECKPOINT_VERSION");
 
 /*
  * The message types for passing the saved state (checkpoint) from the state holder process to a
@@ -264,7 +264,7 @@ bool rf_wait_readable(int fd, uint64_t until_ns);
  * the new quorum area with that ID.
  */
 
-__attribute__((noreturn)) void rf_reexec(struct rf_restart *r, uint64_t new_area_id);
+[[noreturn]] void rf_reexec(struct rf_restart *r, uint64_t new_area_id);
 
 /* Starts the state holder process. Returns its process ID or -errno. */
 pid_t rf_holder_start(struct daemon *d);

@@ -266,7 +266,7 @@ static void on_old_holder_exit(void *daemon, bool had_pending)
  * Exits for a restart, without closing the volumes or notifying other nodes. The state holder
  * process keeps the volumes for the next daemon.
  */
-__attribute__((noreturn)) static void exit_without_cleanup(struct daemon *d, int code)
+[[noreturn]] static void exit_without_cleanup(struct daemon *d, int code)
 {
 	for (uint32_t a = 0; a < d->areas; a++)
 		if (d->area_state[a]->resuming && d->area_state[a]->halted)

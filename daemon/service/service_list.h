@@ -3,7 +3,6 @@
 #ifndef RF_DAEMON_SERVICE_SERVICE_LIST_H
 #define RF_DAEMON_SERVICE_SERVICE_LIST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

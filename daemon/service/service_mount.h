@@ -3,8 +3,6 @@
 #ifndef RF_DAEMON_SERVICE_SERVICE_MOUNT_H
 #define RF_DAEMON_SERVICE_SERVICE_MOUNT_H
 
-#include <stdbool.h>
-
 /* Returns true if a list that is separated by commas, spaces or quotes contains `option`. */
 bool service_mount_has_option(const char *list, const char *option);
 /*

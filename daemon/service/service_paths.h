@@ -6,7 +6,6 @@
 #ifndef RF_DAEMON_SERVICE_SERVICE_PATHS_H
 #define RF_DAEMON_SERVICE_SERVICE_PATHS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct late_paths {

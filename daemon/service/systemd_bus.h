@@ -7,7 +7,6 @@
 #define RF_DAEMON_SERVICE_SYSTEMD_BUS_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <systemd/sd-bus.h>
 

@@ -7,7 +7,6 @@
 #ifndef RF_DAEMON_STORAGE_HEARTBEAT_MONITOR_H
 #define RF_DAEMON_STORAGE_HEARTBEAT_MONITOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct daemon;

@@ -10,7 +10,6 @@
 #ifndef RF_DAEMON_STORAGE_HEARTBEAT_PROGRESS_H
 #define RF_DAEMON_STORAGE_HEARTBEAT_PROGRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ringfence/limits.h"

@@ -12,7 +12,6 @@
 #ifndef RF_DAEMON_STORAGE_SCRUB_H
 #define RF_DAEMON_STORAGE_SCRUB_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemon/control/server.h"

@@ -52,7 +52,7 @@ struct startup_wait {
 	char reason[400];
 };
 
-__attribute__((noreturn)) static void read_disk_and_exit(const char *path)
+[[noreturn]] static void read_disk_and_exit(const char *path)
 {
 	uint8_t sector[RF_RECORD_BYTES];
 	struct rf_blockdev dev;

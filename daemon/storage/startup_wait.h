@@ -7,8 +7,6 @@
 #ifndef RF_DAEMON_STORAGE_STARTUP_WAIT_H
 #define RF_DAEMON_STORAGE_STARTUP_WAIT_H
 
-#include <stdbool.h>
-
 struct daemon;
 
 #define RF_STORAGE_HUNG_TEXT \

@@ -6,7 +6,6 @@
 #ifndef RF_DAEMON_STORAGE_TIMING_MONITOR_H
 #define RF_DAEMON_STORAGE_TIMING_MONITOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct area_state;

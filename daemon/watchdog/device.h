@@ -9,7 +9,6 @@
 #ifndef RF_DAEMON_WATCHDOG_DEVICE_H
 #define RF_DAEMON_WATCHDOG_DEVICE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -16,7 +16,6 @@
 #ifndef RF_DAEMON_WATCHDOG_POLICY_H
 #define RF_DAEMON_WATCHDOG_POLICY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

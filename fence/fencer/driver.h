@@ -7,7 +7,6 @@
 #ifndef RF_FENCE_FENCER_DRIVER_H
 #define RF_FENCE_FENCER_DRIVER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

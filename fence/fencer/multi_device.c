@@ -4,6 +4,7 @@
  * them. See multi_device.h.
  */
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -326,7 +327,7 @@ static bool serve_device(void *arg, unsigned i)
 
 static void add_device_counters(struct rf_fence_reply *reply, const struct rf_fence_reply *r)
 {
-	if (__builtin_add_overflow(reply->in_flight, r->in_flight, &reply->in_flight))
+	if (ckd_add(&reply->in_flight, reply->in_flight, r->in_flight))
 		reply->in_flight = UINT32_MAX;
 	reply->admitted += r->admitted;
 	reply->refused += r->refused;

@@ -3,7 +3,6 @@
 #ifndef RF_FENCE_FENCER_PARAMS_H
 #define RF_FENCE_FENCER_PARAMS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

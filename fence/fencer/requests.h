@@ -6,8 +6,6 @@
 #ifndef RF_FENCE_FENCER_REQUESTS_H
 #define RF_FENCE_FENCER_REQUESTS_H
 
-#include <stdbool.h>
-
 #include "ringfence/fence.h"
 
 /* Take the next request from the queue without waiting. Return false if there is none. */

@@ -35,7 +35,7 @@ static struct {
 	unsigned queued, threads, idle_threads;
 	struct lane lane[RF_WORKER_LANES];
 } pool = {.lock = PTHREAD_MUTEX_INITIALIZER, .job_queued = PTHREAD_COND_INITIALIZER};
-static _Thread_local unsigned own_lane;
+static thread_local unsigned own_lane;
 
 __attribute__((constructor)) static void init_lanes(void)
 {

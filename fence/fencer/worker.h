@@ -7,8 +7,6 @@
 #ifndef RF_FENCE_FENCER_WORKER_H
 #define RF_FENCE_FENCER_WORKER_H
 
-#include <stdbool.h>
-
 /* rf_workers_for_each() makes at most this many calls at a time. */
 #define RF_WORKER_LANES 16u
 

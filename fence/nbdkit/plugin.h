@@ -29,7 +29,6 @@
 #define RF_FENCE_NBDKIT_PLUGIN_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemon/lib/format/codec.h"

@@ -69,10 +69,10 @@ static enum rf_quorum_verdict check_mailbox_write(const struct record_write *c)
  * check_owned_write() handles both history entries and epoch sectors, so the two record types
  * must have their common fields at the same offsets.
  */
-_Static_assert(offsetof(struct rf_disk_history, epoch) == offsetof(struct rf_disk_epoch, epoch),
-	       "epoch");
-_Static_assert(offsetof(struct rf_disk_history, owner) == offsetof(struct rf_disk_epoch, owner),
-	       "owner");
+static_assert(offsetof(struct rf_disk_history, epoch) == offsetof(struct rf_disk_epoch, epoch),
+	      "epoch");
+static_assert(offsetof(struct rf_disk_history, owner) == offsetof(struct rf_disk_epoch, owner),
+	      "owner");
 
 /*
  * Checks a write to an epoch sector or a history entry. The client must be the epoch owner that

@@ -9,7 +9,6 @@
 #define RF_FENCE_NBDKIT_WRITE_LOSS_H
 
 #include <pthread.h>
-#include <stdbool.h>
 
 #include "epoch_lock.h"
 

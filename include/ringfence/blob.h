@@ -58,7 +58,7 @@ struct rf_disk_work {
 	__u8 text[RF_WORK_TEXT_BYTES];
 } __attribute__((packed));
 
-_Static_assert(sizeof(struct rf_disk_blob) == 32, "frame");
-_Static_assert(sizeof(struct rf_disk_work) == 160, "work");
+static_assert(sizeof(struct rf_disk_blob) == 32, "frame");
+static_assert(sizeof(struct rf_disk_work) == 160, "work");
 
 #endif

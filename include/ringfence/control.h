@@ -633,13 +633,13 @@ enum rf_ctl_what {
 #define RF_EXIT_NOBODY_LEADS 113
 #define RF_EXIT_TIMED_OUT 124
 
-_Static_assert(sizeof(struct rf_ctl_request) == 88, "request");
-_Static_assert(sizeof(struct rf_ctl_done) == 16 + RF_CTL_TEXT_BYTES, "done");
-_Static_assert(sizeof(struct rf_ctl_member) == 392, "member");
-_Static_assert(sizeof(struct rf_ctl_lease) == 456, "lease");
-_Static_assert(sizeof(struct rf_ctl_peer) == 136, "peer");
-_Static_assert(sizeof(struct rf_ctl_event) == 344, "event");
-_Static_assert(sizeof(struct rf_ctl_data) == 4112, "data");
-_Static_assert(sizeof(struct rf_ctl_work) == 168, "work");
+static_assert(sizeof(struct rf_ctl_request) == 88, "request");
+static_assert(sizeof(struct rf_ctl_done) == 16 + RF_CTL_TEXT_BYTES, "done");
+static_assert(sizeof(struct rf_ctl_member) == 392, "member");
+static_assert(sizeof(struct rf_ctl_lease) == 456, "lease");
+static_assert(sizeof(struct rf_ctl_peer) == 136, "peer");
+static_assert(sizeof(struct rf_ctl_event) == 344, "event");
+static_assert(sizeof(struct rf_ctl_data) == 4112, "data");
+static_assert(sizeof(struct rf_ctl_work) == 168, "work");
 
 #endif

@@ -335,9 +335,9 @@ struct rf_fence_reply {
 	char text[RF_FENCE_TEXT_BYTES]; /* NUL-terminated message for the user. */
 };
 
-_Static_assert(sizeof(struct rf_fence_request) == 48, "request");
-_Static_assert(sizeof(struct rf_fence_reply) ==
-		       56 + 8 * RF_FENCE_REFUSED_COUNT + 16 + RF_FENCE_TEXT_BYTES,
-	       "reply");
+static_assert(sizeof(struct rf_fence_request) == 48, "request");
+static_assert(sizeof(struct rf_fence_reply) ==
+		      56 + 8 * RF_FENCE_REFUSED_COUNT + 16 + RF_FENCE_TEXT_BYTES,
+	      "reply");
 
 #endif

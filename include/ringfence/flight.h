@@ -14,7 +14,6 @@
 #define RINGFENCE_FLIGHT_H
 
 #include <linux/types.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #define RF_FLIGHT_EVER (~(__u64)0)

@@ -39,7 +39,6 @@
 #define RINGFENCE_KEY_H
 
 #include <linux/types.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "limits.h"

@@ -21,7 +21,6 @@
 #define RINGFENCE_RESERVATION_H
 
 #include <linux/types.h>
-#include <stdbool.h>
 
 #include "limits.h"
 
@@ -46,7 +45,7 @@ static inline __u32 rf_pr_key_node(__u64 key)
 	return (__u32)(key >> 40) & 0xff;
 }
 
-_Static_assert(RF_NODES_MAX <= 0xff, "A node ID must fit in 8 bits of a reservation key");
+static_assert(RF_NODES_MAX <= 0xff, "A node ID must fit in 8 bits of a reservation key");
 
 /*
  * Returns true if two reservation keys identify the same leadership. The comparison ignores the

@@ -24,7 +24,7 @@
 /* The position of each record, in strides from the start of the claim region. */
 enum record { SLOT = -1, EPOCH_SECTOR, BALLOT };
 
-static _Alignas(STRIDE_BYTES) char buffer[REGION_BYTES];
+static alignas(STRIDE_BYTES) char buffer[REGION_BYTES];
 
 static double read_clock_ms(void)
 {

@@ -10,7 +10,6 @@
 #include <err.h>
 #include <libnbd.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,6 @@
 #ifndef RF_TESTS_FUZZ_FUZZ_H
 #define RF_TESTS_FUZZ_FUZZ_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

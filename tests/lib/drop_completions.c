@@ -10,7 +10,6 @@
  */
 #include <dlfcn.h>
 #include <liburing.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -58,7 +57,7 @@ __attribute__((visibility("default"))) int io_uring_submit_and_wait_timeout(
 			   struct __kernel_timespec *, sigset_t *);
 
 	if (!next)
-		next = (__typeof__(next))dlsym(RTLD_NEXT, "io_uring_submit_and_wait_timeout");
+		next = (typeof(next))dlsym(RTLD_NEXT, "io_uring_submit_and_wait_timeout");
 	redirect_disk_sqes(ring);
 	return next(ring, cqe, n, limit, mask);
 }

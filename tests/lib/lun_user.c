@@ -66,7 +66,7 @@ static void register_with_ring(int fd)
 
 static void send_to_socket(int fd)
 {
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(fd))] = {0};
+	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(fd))] = {0};
 	struct msghdr message = {.msg_control = control, .msg_controllen = sizeof(control)};
 	struct cmsghdr *header = CMSG_FIRSTHDR(&message);
 	int pair[2];

@@ -34,6 +34,6 @@ __attribute__((visibility("default"))) int posix_spawnp(
 	int (*next)(pid_t *, const char *, const posix_spawn_file_actions_t *,
 		    const posix_spawnattr_t *, char *const[], char *const[]);
 
-	next = (__typeof__(next))dlsym(RTLD_NEXT, "posix_spawnp");
+	next = (typeof(next))dlsym(RTLD_NEXT, "posix_spawnp");
 	return is_fork_disabled() ? EAGAIN : next(pid, file, actions, attr, argv, env);
 }

@@ -6,7 +6,6 @@
 #ifndef RF_TESTS_LIB_OUTLET_H
 #define RF_TESTS_LIB_OUTLET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ringfence/key.h"

@@ -3,7 +3,6 @@
 #ifndef RF_TESTS_UNIT_HOOKS_SUPPORT_H
 #define RF_TESTS_UNIT_HOOKS_SUPPORT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 

@@ -141,7 +141,7 @@ static struct rf_disk_request chain(uint32_t op, const uint8_t *data, uint32_t d
 
 static void a_chain_reads_what_it_wrote(void **state)
 {
-	static _Alignas(4096) uint8_t back[SECTOR];
+	static alignas(4096) uint8_t back[SECTOR];
 	uint8_t data[512];
 	struct rf_disk_request q;
 	struct box b;

@@ -8,7 +8,6 @@
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -160,7 +159,7 @@ static void act(int fd)
 	told->act = NOTHING;
 }
 
-__attribute__((noreturn)) static void serve(void)
+[[noreturn]] static void serve(void)
 {
 	struct pollfd f[CONNECTIONS] = {{.fd = listening, .events = POLLIN}};
 	int runs = -1, n = 1;

@@ -11,7 +11,6 @@
 #include <fcntl.h>
 #include <scsi/sg.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,7 +35,7 @@ enum { PR_OUT = 0x5f, REGISTER = 0, RESERVE = 1, CLEAR = 3, PREEMPT_ABORT = 5 };
 static int lun_fd[RF_DEVICES_MAX], fencer_fd;
 static unsigned luns;
 static pid_t fencer;
-static _Alignas(4096) uint8_t data[8192];
+static alignas(4096) uint8_t data[8192];
 
 static double get_clock_ms(void)
 {

@@ -12,7 +12,6 @@
 #define RF_TOOLS_CLI_OUTPUT_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

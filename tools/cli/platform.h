@@ -5,7 +5,6 @@
 #define RF_TOOLS_CLI_PLATFORM_H
 
 #include <net/if.h>
-#include <stdbool.h>
 
 #include "daemon/lib/sys/virtualization.h"
 

@@ -7,7 +7,6 @@
 #ifndef RF_TOOLS_COMMON_CONTROL_CLIENT_H
 #define RF_TOOLS_COMMON_CONTROL_CLIENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "status.h"

@@ -8,7 +8,6 @@
 #ifndef RF_TOOLS_COMMON_TOOL_H
 #define RF_TOOLS_COMMON_TOOL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

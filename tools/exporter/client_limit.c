@@ -3,7 +3,6 @@
 
 #include <netinet/in.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 #include <sys/socket.h>

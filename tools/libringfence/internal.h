@@ -4,7 +4,6 @@
 #ifndef RF_TOOLS_LIBRINGFENCE_INTERNAL_H
 #define RF_TOOLS_LIBRINGFENCE_INTERNAL_H
 
-#include <stdbool.h>
 #include <sys/un.h>
 
 #include "client.h"

@@ -28,13 +28,13 @@
 /* This in-flight time, that of the profile "multipath", applies if the real one is unknown. */
 #define ASSUMED_INFLIGHT_MS 120000u
 
-_Static_assert(RINGFENCE_LOCK_PERSISTENT == RF_CTL_LOCK_PERSISTENT &&
-		       RINGFENCE_LOCK_ORPHAN == RF_CTL_LOCK_ORPHAN &&
-		       RINGFENCE_LOCK_WAIT == RF_CTL_LOCK_WAIT &&
-		       RINGFENCE_SHARED == RF_MODE_SHARED &&
-		       RINGFENCE_EXCLUSIVE == RF_MODE_EXCLUSIVE &&
-		       RINGFENCE_LOCK_NAME_MAX + 1 == RF_LOCK_NAME_BYTES,
-	       "the API and the control protocol must use the same values");
+static_assert(RINGFENCE_LOCK_PERSISTENT == RF_CTL_LOCK_PERSISTENT &&
+		      RINGFENCE_LOCK_ORPHAN == RF_CTL_LOCK_ORPHAN &&
+		      RINGFENCE_LOCK_WAIT == RF_CTL_LOCK_WAIT &&
+		      RINGFENCE_SHARED == RF_MODE_SHARED &&
+		      RINGFENCE_EXCLUSIVE == RF_MODE_EXCLUSIVE &&
+		      RINGFENCE_LOCK_NAME_MAX + 1 == RF_LOCK_NAME_BYTES,
+	      "the API and the control protocol must use the same values");
 
 /* Limits how often a request is sent if the daemon exits before it replies. */
 #define RFL_RESTARTS_MAX 16

@@ -8,10 +8,10 @@
 
 #include "internal.h"
 
-_Static_assert(RINGFENCE_STATE_MAX == RF_BLOB_USER_MAX,
-	       "the public and on-disk state size limits must match");
-_Static_assert(RINGFENCE_WORK_MAX == RF_WORK_MAX,
-	       "the public and on-disk work item limits must match");
+static_assert(RINGFENCE_STATE_MAX == RF_BLOB_USER_MAX,
+	      "the public and on-disk state size limits must match");
+static_assert(RINGFENCE_WORK_MAX == RF_WORK_MAX,
+	      "the public and on-disk work item limits must match");
 
 struct state_reader {
 	uint8_t *bytes;

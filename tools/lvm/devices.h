@@ -4,7 +4,6 @@
 #define RF_TOOLS_LVM_DEVICES_H
 
 #include <ringfence/ringfence.h>
-#include <stdbool.h>
 #include <syslog.h>
 
 #include "sanlock_abi.h"

@@ -410,7 +410,7 @@ static void check_pool(const struct ringfence_pool_info *pool, bool is_current)
 	}
 }
 
-static _Noreturn void monitor_pools(void)
+[[noreturn]] static void monitor_pools(void)
 {
 	struct ringfence_pool_info *pools = NULL;
 

@@ -16,7 +16,7 @@
 /* A new lockspace record also erases the host leases that sanlock may have left behind it. */
 #define LOCKSPACE_BYTES (1u << 20)
 
-_Static_assert(sizeof(struct lvm_record) == 144, "The on-disk layout must not change.");
+static_assert(sizeof(struct lvm_record) == 144, "The on-disk layout must not change.");
 
 static uint32_t compute_checksum(const struct lvm_record *record)
 {

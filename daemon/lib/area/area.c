@@ -11,8 +11,8 @@
 
 #include "daemon/lib/sys/clock.h"
 
-_Static_assert(offsetof(struct rf_area, store) == 0 && offsetof(struct rf_store, super) == 0,
-	       "rf_area.super and rf_area.store.super are the same object");
+static_assert(offsetof(struct rf_area, store) == 0 && offsetof(struct rf_store, super) == 0,
+	      "rf_area.super and rf_area.store.super are the same object");
 
 int rf_area_read(const struct rf_area *area, uint32_t disk, void *buf, size_t bytes,
 		 uint64_t offset)

@@ -3,7 +3,6 @@
 #ifndef RF_DAEMON_LIB_AREA_BLOCKDEV_H
 #define RF_DAEMON_LIB_AREA_BLOCKDEV_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -9,7 +9,6 @@
 #ifndef RF_DAEMON_LIB_AREA_MULTIPATH_H
 #define RF_DAEMON_LIB_AREA_MULTIPATH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -19,8 +19,8 @@
 #include "redirect.h"
 #include "ringfence/error.h"
 
-_Static_assert(RF_CONFIG_PATH_BYTES == RF_NOTICE_PATH_BYTES,
-	       "configuration and change record must use the same path size");
+static_assert(RF_CONFIG_PATH_BYTES == RF_NOTICE_PATH_BYTES,
+	      "configuration and change record must use the same path size");
 
 /*
  * This internal error code means that `ringfence change` has flagged the disk's superblock, so

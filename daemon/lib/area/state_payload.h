@@ -6,7 +6,6 @@
 #ifndef RF_DAEMON_LIB_AREA_STATE_PAYLOAD_H
 #define RF_DAEMON_LIB_AREA_STATE_PAYLOAD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

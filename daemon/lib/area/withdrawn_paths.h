@@ -3,7 +3,6 @@
 #ifndef RF_DAEMON_LIB_AREA_WITHDRAWN_PATHS_H
 #define RF_DAEMON_LIB_AREA_WITHDRAWN_PATHS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* The fencer records each such path here (fence/fencer/reservation/hold_kernel.c). */

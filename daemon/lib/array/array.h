@@ -8,7 +8,6 @@
 #ifndef RF_DAEMON_LIB_ARRAY_ARRAY_H
 #define RF_DAEMON_LIB_ARRAY_ARRAY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 #include <unistd.h>

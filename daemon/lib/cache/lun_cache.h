@@ -7,7 +7,6 @@
 #ifndef RF_DAEMON_LIB_CACHE_LUN_CACHE_H
 #define RF_DAEMON_LIB_CACHE_LUN_CACHE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Describes what the holder of a lock may have left in the kernel. */

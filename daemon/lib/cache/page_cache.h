@@ -6,8 +6,6 @@
 #ifndef RF_DAEMON_LIB_CACHE_PAGE_CACHE_H
 #define RF_DAEMON_LIB_CACHE_PAGE_CACHE_H
 
-#include <stdbool.h>
-
 /* All functions that take a path block for as long as the device does, and return 0 or -errno.
  */
 

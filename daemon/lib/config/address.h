@@ -3,8 +3,6 @@
 #ifndef RF_DAEMON_LIB_CONFIG_ADDRESS_H
 #define RF_DAEMON_LIB_CONFIG_ADDRESS_H
 
-#include <stdbool.h>
-
 #include "sections.h"
 
 /*

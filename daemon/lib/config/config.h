@@ -6,7 +6,6 @@
 #ifndef RF_DAEMON_LIB_CONFIG_CONFIG_H
 #define RF_DAEMON_LIB_CONFIG_CONFIG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "sections.h"

@@ -3,7 +3,6 @@
 #ifndef RF_DAEMON_LIB_CONFIG_HOST_MATCH_H
 #define RF_DAEMON_LIB_CONFIG_HOST_MATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 #include <strings.h>

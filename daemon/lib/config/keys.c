@@ -103,8 +103,8 @@ const struct config_key rf_config_keys[] = {
 	 log_level_choices},
 	{SECTION_LOG, "file", TYPE_PATH, CONFIG_FIELD(log_file), 0, 0, NULL, NULL},
 };
-_Static_assert(sizeof(rf_config_keys) / sizeof(*rf_config_keys) <= RF_CONFIG_KEYS_MAX,
-	       "increase RF_CONFIG_KEYS_MAX");
+static_assert(sizeof(rf_config_keys) / sizeof(*rf_config_keys) <= RF_CONFIG_KEYS_MAX,
+	      "increase RF_CONFIG_KEYS_MAX");
 
 const size_t rf_config_keys_count = sizeof(rf_config_keys) / sizeof(*rf_config_keys);
 

@@ -10,7 +10,7 @@
 #ifndef RF_DAEMON_LIB_FORMAT_ASSERT_H
 #define RF_DAEMON_LIB_FORMAT_ASSERT_H
 
-__attribute__((noreturn)) void rf_assert_failed(const char *what, const char *file, int line);
+[[noreturn]] void rf_assert_failed(const char *what, const char *file, int line);
 
 #define rf_assert(x) ((x) ? (void)0 : rf_assert_failed(#x, __FILE__, __LINE__))
 

@@ -12,7 +12,6 @@
 #ifndef RF_DAEMON_LIB_FORMAT_CODEC_H
 #define RF_DAEMON_LIB_FORMAT_CODEC_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

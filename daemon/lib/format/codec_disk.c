@@ -15,7 +15,7 @@
  * line or a zeroed sector cannot turn one code into another (ringfence/format.h).
  */
 #define WORD_DISTANCE 14
-#define FAR(a, b) _Static_assert(__builtin_popcount((a) ^ (b)) >= WORD_DISTANCE, #a " " #b)
+#define FAR(a, b) static_assert(__builtin_popcount((a) ^ (b)) >= WORD_DISTANCE, #a " " #b)
 #define FAR_FROM_BLANK(a) \
 	FAR(a, 0u);       \
 	FAR(a, 0xffffffffu)

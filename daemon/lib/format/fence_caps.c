@@ -28,8 +28,8 @@ static const struct fence_kind {
 	[RF_FENCED_TARGET_GATE] = {"target+gate", TARGET | GATE | RF_CAP_TWO_PATHS},
 };
 
-_Static_assert(sizeof(fence_kinds) / sizeof(*fence_kinds) == RF_FENCED_LAST + 1,
-	       "the array fence_kinds must have an entry for every RF_FENCED_* value");
+static_assert(sizeof(fence_kinds) / sizeof(*fence_kinds) == RF_FENCED_LAST + 1,
+	      "the array fence_kinds must have an entry for every RF_FENCED_* value");
 
 static const struct fence_kind *get_fence_kind(uint32_t kind)
 {

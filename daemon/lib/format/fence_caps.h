@@ -10,7 +10,6 @@
 #ifndef RF_DAEMON_LIB_FORMAT_FENCE_CAPS_H
 #define RF_DAEMON_LIB_FORMAT_FENCE_CAPS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

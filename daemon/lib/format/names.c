@@ -34,10 +34,10 @@ static const char *const role_names[] = {
 	[RF_ROLE_STOPPED] = "stopped",
 };
 
-_Static_assert(sizeof(cause_names) / sizeof(*cause_names) == RF_CAUSE_LAST + 1,
-	       "cause_names must have an entry for each RF_CAUSE_* value");
-_Static_assert(sizeof(role_names) / sizeof(*role_names) == RF_ROLE_LAST + 1,
-	       "role_names must have an entry for each role");
+static_assert(sizeof(cause_names) / sizeof(*cause_names) == RF_CAUSE_LAST + 1,
+	      "cause_names must have an entry for each RF_CAUSE_* value");
+static_assert(sizeof(role_names) / sizeof(*role_names) == RF_ROLE_LAST + 1,
+	      "role_names must have an entry for each role");
 
 const char *const rf_exclusion_method_names[RF_EXCLUSION_METHODS] = {"closed", "acknowledged",
 								     "aborted", "expired"};

@@ -12,10 +12,10 @@
 #define RESPONSE_MIN_MS 350u
 #define US_NS 1000u
 
-_Static_assert(sizeof(struct rf_timing) == RF_TIMING_VALUES * sizeof(uint32_t),
-	       "struct rf_timing must have one uint32_t for each enum rf_timing_value");
-_Static_assert(offsetof(struct rf_timing, inflight_ms) == RF_INFLIGHT * sizeof(uint32_t),
-	       "struct rf_timing must have the same order as enum rf_timing_value");
+static_assert(sizeof(struct rf_timing) == RF_TIMING_VALUES * sizeof(uint32_t),
+	      "struct rf_timing must have one uint32_t for each enum rf_timing_value");
+static_assert(offsetof(struct rf_timing, inflight_ms) == RF_INFLIGHT * sizeof(uint32_t),
+	      "struct rf_timing must have the same order as enum rf_timing_value");
 
 /*
  * Each timing profile lists its values in the order of enum rf_timing_value. The two limits for
@@ -168,8 +168,8 @@ uint32_t rf_timing_response_timeout_ms(const struct rf_timing *t)
  */
 uint64_t rf_timing_expiry_ns(const struct rf_timing *t)
 {
-	_Static_assert(RF_MS_NS == PPM, "the drift calculation assumes that one millionth of a "
-					"millisecond is one nanosecond");
+	static_assert(RF_MS_NS == PPM, "the drift calculation assumes that one millionth of a "
+				       "millisecond is one nanosecond");
 	rf_assert(t->lease_ms <= RF_TIMING_MS_MAX && t->grace_ms <= RF_TIMING_MS_MAX);
 	rf_assert(t->epsilon_ppm <= EPSILON_PPM_MAX);
 	return RF_MS_NS * ((uint64_t)t->lease_ms + t->grace_ms) +

@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <linux/nvme_ioctl.h>
 #include <scsi/sg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>

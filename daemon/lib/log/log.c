@@ -71,8 +71,8 @@ static struct {
 	    .ring = initial_ring,
 	    .capacity = sizeof(initial_ring)};
 
-_Static_assert(!(RF_LOG_RING_BYTES & (RF_LOG_RING_BYTES - 1)),
-	       "the ring size must be a power of two, because head and tail can wrap");
+static_assert(!(RF_LOG_RING_BYTES & (RF_LOG_RING_BYTES - 1)),
+	      "the ring size must be a power of two, because head and tail can wrap");
 
 /*
  * Return true if `fd` is connected to the journal. systemd identifies that stream in

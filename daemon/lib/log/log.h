@@ -12,7 +12,6 @@
 #define RF_DAEMON_LIB_LOG_LOG_H
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -5,9 +5,9 @@
 #include "fault_table.h"
 #include "ringfence/control.h"
 
-#define FAULT(id, cause, ...)                                  \
-	_Static_assert(sizeof(cause) <= RF_METRIC_LABEL_BYTES, \
-		       "a fault name is too long for a Prometheus metric label: " cause);
+#define FAULT(id, cause, ...)                                 \
+	static_assert(sizeof(cause) <= RF_METRIC_LABEL_BYTES, \
+		      "a fault name is too long for a Prometheus metric label: " cause);
 #define FAULT_VARIANT FAULT
 #include "fault_table.def"
 

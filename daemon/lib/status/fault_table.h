@@ -14,7 +14,7 @@ enum rf_fault {
 
 /* A set of faults is a uint64_t with one bit per fault. */
 #define RF_FAULT_BIT(fault) (UINT64_C(1) << (fault))
-_Static_assert(RF_FAULT_COUNT <= 64, "a set of faults must fit in 64 bits");
+static_assert(RF_FAULT_COUNT <= 64, "a set of faults must fit in 64 bits");
 
 enum rf_fault_variant {
 #define FAULT_VARIANT(id, ...) RF_FAULT_CAUSE_##id,

@@ -3,7 +3,6 @@
 #ifndef RF_DAEMON_LIB_STATUS_STATUS_KEYS_H
 #define RF_DAEMON_LIB_STATUS_STATUS_KEYS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ringfence/control.h"

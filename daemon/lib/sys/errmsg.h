@@ -11,7 +11,7 @@
  */
 #define rf_errmsg(text, bytes, code, ...)           \
 	({                                          \
-		__typeof__(code) code_ = (code);    \
+		typeof(code) code_ = (code);        \
 		snprintf(text, bytes, __VA_ARGS__); \
 		code_;                              \
 	})

@@ -4,7 +4,6 @@
 #define RF_DAEMON_LIB_SYS_FILE_LOCK_H
 
 #include <fcntl.h>
-#include <stdbool.h>
 
 /* Returns true if another open file description has locked the byte, or if the test fails. */
 static inline bool rf_file_byte_is_locked(int fd, off_t byte)

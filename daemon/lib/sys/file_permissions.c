@@ -2,7 +2,6 @@
 /* Checks which users can modify a trusted file. See file_permissions.h. */
 #include <errno.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>

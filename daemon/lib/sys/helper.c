@@ -144,7 +144,7 @@ void rf_helper_serve(struct rf_helper_server *s)
 
 void rf_helper_answer(void *ctx, int socket, rf_helper_handler *handle, size_t reply_bytes)
 {
-	_Alignas(max_align_t) uint8_t reply[reply_bytes];
+	alignas(max_align_t) uint8_t reply[reply_bytes];
 
 	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
 						   .ctx = ctx,

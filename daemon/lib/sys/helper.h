@@ -9,7 +9,6 @@
 #ifndef RF_DAEMON_LIB_SYS_HELPER_H
 #define RF_DAEMON_LIB_SYS_HELPER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>

@@ -21,7 +21,7 @@ static inline void rf_histogram_add(struct rf_histogram *h, uint64_t ns)
 	static const uint64_t bounds_us[] = {RF_METRIC_BOUNDS_US};
 	unsigned i = 0;
 
-	_Static_assert(sizeof(bounds_us) / sizeof(*bounds_us) == RF_METRIC_BOUNDS, "bounds");
+	static_assert(sizeof(bounds_us) / sizeof(*bounds_us) == RF_METRIC_BOUNDS, "bounds");
 	while (i < RF_METRIC_BOUNDS && ns > bounds_us[i] * 1000)
 		i++;
 	h->bucket[i]++;

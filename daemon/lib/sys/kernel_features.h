@@ -7,7 +7,6 @@
 #ifndef RF_DAEMON_LIB_SYS_KERNEL_FEATURES_H
 #define RF_DAEMON_LIB_SYS_KERNEL_FEATURES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

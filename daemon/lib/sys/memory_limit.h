@@ -3,7 +3,6 @@
 #ifndef RF_DAEMON_LIB_SYS_MEMORY_LIMIT_H
 #define RF_DAEMON_LIB_SYS_MEMORY_LIMIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct rf_memory_limit {

@@ -5,7 +5,6 @@
 
 #include <libmount/libmount.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define RF_OWN_MOUNTS "/proc/self/mountinfo"

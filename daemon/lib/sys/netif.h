@@ -7,7 +7,6 @@
 #define RF_DAEMON_LIB_SYS_NETIF_H
 
 #include <net/if.h>
-#include <stdbool.h>
 #include <sys/socket.h>
 
 struct rf_netif {

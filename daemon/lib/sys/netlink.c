@@ -31,7 +31,7 @@ static int end_reply(const struct nlmsghdr *h, void *ctx)
 static int read_reply(const struct mnl_socket *socket, mnl_cb_t visit, void *ctx)
 {
 	mnl_cb_t control[] = {[NLMSG_ERROR] = end_reply, [NLMSG_DONE] = end_reply};
-	_Alignas(struct nlmsghdr) char reply[REPLY_BYTES];
+	alignas(struct nlmsghdr) char reply[REPLY_BYTES];
 	int rc;
 
 	do {

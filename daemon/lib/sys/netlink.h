@@ -6,7 +6,7 @@
 #include <libmnl/libmnl.h>
 
 struct rf_netlink_request {
-	_Alignas(struct nlmsghdr) char buffer[256];
+	alignas(struct nlmsghdr) char buffer[256];
 	struct nlmsghdr *header; /* Points to `buffer`, for mnl_attr_put(). */
 };
 

@@ -9,7 +9,6 @@
 #ifndef RF_DAEMON_LIB_SYS_PROCESS_H
 #define RF_DAEMON_LIB_SYS_PROCESS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* The descriptor on which a helper process or a fencer communicates with its parent. */

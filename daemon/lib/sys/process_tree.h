@@ -11,7 +11,6 @@
 #ifndef RF_DAEMON_LIB_SYS_PROCESS_TREE_H
 #define RF_DAEMON_LIB_SYS_PROCESS_TREE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define RF_TREE_PATH_BYTES 512u

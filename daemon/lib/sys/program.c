@@ -88,8 +88,7 @@ bool rf_program_examine(struct rf_program *p, const char *name, char why[RF_PROG
 	return true;
 }
 
-__attribute__((noreturn)) static void execute_test_program(char *const *argv,
-							   char *const *environment)
+[[noreturn]] static void execute_test_program(char *const *argv, char *const *environment)
 {
 	sigset_t none;
 

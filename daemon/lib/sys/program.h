@@ -4,7 +4,6 @@
 #define RF_DAEMON_LIB_SYS_PROGRAM_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -6,7 +6,6 @@
 #ifndef RF_DAEMON_LIB_SYS_SECRET_H
 #define RF_DAEMON_LIB_SYS_SECRET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

@@ -3,7 +3,6 @@
 #ifndef RF_DAEMON_LIB_SYS_SYSFS_H
 #define RF_DAEMON_LIB_SYS_SYSFS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

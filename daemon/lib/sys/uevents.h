@@ -3,7 +3,6 @@
 #ifndef RF_DAEMON_LIB_SYS_UEVENTS_H
 #define RF_DAEMON_LIB_SYS_UEVENTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

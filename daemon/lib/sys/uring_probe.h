@@ -3,7 +3,6 @@
 #ifndef RF_DAEMON_LIB_SYS_URING_PROBE_H
 #define RF_DAEMON_LIB_SYS_URING_PROBE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The host settings that can restrict io_uring. */

@@ -3,8 +3,6 @@
 #ifndef RF_DAEMON_LIB_SYS_VIRTUALIZATION_H
 #define RF_DAEMON_LIB_SYS_VIRTUALIZATION_H
 
-#include <stdbool.h>
-
 enum platform {
 	PLATFORM_BARE_METAL,
 	PLATFORM_VIRTUAL,

@@ -14,7 +14,6 @@
 #ifndef RF_DAEMON_LIB_SYS_VMGEN_H
 #define RF_DAEMON_LIB_SYS_VMGEN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define RF_VMGEN_CLOCK "/dev/vmclock0"

@@ -3,7 +3,6 @@
 #ifndef RF_DAEMON_SERVICE_STOP_MOUNTS_H
 #define RF_DAEMON_SERVICE_STOP_MOUNTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -7,7 +7,6 @@
 #ifndef RF_DAEMON_SERVICE_STOP_UNITS_H
 #define RF_DAEMON_SERVICE_STOP_UNITS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemon/service/service_list.h"

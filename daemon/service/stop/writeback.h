@@ -3,7 +3,6 @@
 #ifndef RF_DAEMON_SERVICE_STOP_WRITEBACK_H
 #define RF_DAEMON_SERVICE_STOP_WRITEBACK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

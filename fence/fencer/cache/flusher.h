@@ -6,8 +6,6 @@
 #ifndef RF_FENCE_FENCER_CACHE_FLUSHER_H
 #define RF_FENCE_FENCER_CACHE_FLUSHER_H
 
-#include <stdbool.h>
-
 #include "ringfence/fence.h"
 
 /*

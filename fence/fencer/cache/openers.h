@@ -6,7 +6,6 @@
 #ifndef RF_FENCE_FENCER_CACHE_OPENERS_H
 #define RF_FENCE_FENCER_CACHE_OPENERS_H
 
-#include <stdbool.h>
 #include <sys/sysmacros.h>
 #include <sys/types.h>
 

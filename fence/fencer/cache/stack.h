@@ -7,7 +7,6 @@
 #ifndef RF_FENCE_FENCER_CACHE_STACK_H
 #define RF_FENCE_FENCER_CACHE_STACK_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "daemon/lib/sys/block.h"

@@ -6,7 +6,6 @@
 #ifndef RF_FENCE_FENCER_CACHE_WRITERS_H
 #define RF_FENCE_FENCER_CACHE_WRITERS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define RF_WRITER_DEVICES_MAX 256u

@@ -33,7 +33,7 @@
 	 DM_UDEV_DISABLE_OTHER_RULES_FLAG)
 
 /* `last_error` holds the last warning or error that libdevmapper logged. */
-static _Thread_local char last_error[160];
+static thread_local char last_error[160];
 /*
  * `task_create_errno` holds the errno of the first failed dm_task_create(). It is saved because
  * libdevmapper remembers the failure, and fails later calls without setting errno.

@@ -12,7 +12,6 @@
 #ifndef RF_FENCE_FENCER_GATE_INFLIGHT_H
 #define RF_FENCE_FENCER_GATE_INFLIGHT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef RF_FENCE_FENCER_GATE_TABLE_H
 #define RF_FENCE_FENCER_GATE_TABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -50,8 +50,8 @@ static const struct rf_pr_write_form forms[] = {
 #define FORM_COUNT (sizeof(forms) / sizeof(*forms))
 
 /* Each form has its own part of the area. No command changes the last part. */
-static _Alignas(4096) uint8_t area[FORM_COUNT + 1][RF_PR_WRITE_BYTES];
-static _Alignas(4096) uint8_t pattern[RF_PR_WRITE_BYTES];
+static alignas(4096) uint8_t area[FORM_COUNT + 1][RF_PR_WRITE_BYTES];
+static alignas(4096) uint8_t pattern[RF_PR_WRITE_BYTES];
 
 static uint64_t get_first_key(const struct probe_run *r)
 {

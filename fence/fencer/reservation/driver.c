@@ -498,7 +498,7 @@ static void serve_takeover(struct reservation *r, const struct rf_fence_request 
  */
 static void report_pool_status(const struct rf_pr *p, struct rf_fence_reply *reply)
 {
-	_Static_assert(RF_NODES_MAX <= 8 * sizeof(reply->present), "Each node needs one bit");
+	static_assert(RF_NODES_MAX <= 8 * sizeof(reply->present), "Each node needs one bit");
 
 	for (unsigned i = 0; i < p->state.count; i++) {
 		unsigned bit = rf_pr_key_node(p->state.key[i]) - 1;

@@ -11,7 +11,6 @@
 #ifndef RF_FENCE_FENCER_RESERVATION_HOLD_H
 #define RF_FENCE_FENCER_RESERVATION_HOLD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -3,7 +3,6 @@
 #ifndef RF_FENCE_FENCER_RESERVATION_HOST_ACTIVITY_H
 #define RF_FENCE_FENCER_RESERVATION_HOST_ACTIVITY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -3,7 +3,6 @@
 #ifndef RF_FENCE_FENCER_RESERVATION_STATE_H
 #define RF_FENCE_FENCER_RESERVATION_STATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemon/lib/array/array.h"

@@ -7,7 +7,6 @@
 #define RF_FENCE_FENCER_TARGET_NBD_CLIENT_H
 
 #include <poll.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <time.h>

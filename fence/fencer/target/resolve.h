@@ -11,8 +11,6 @@
 #ifndef RF_FENCE_FENCER_TARGET_RESOLVE_H
 #define RF_FENCE_FENCER_TARGET_RESOLVE_H
 
-#include <stdbool.h>
-
 /* Select the cached address that the next connection uses. */
 void rf_resolve_select_address(unsigned address_index);
 /* Return the number of cached addresses, or 0 if no name has been resolved. */

@@ -7,7 +7,6 @@
 #ifndef RF_FENCE_FENCER_TARGET_TARGET_H
 #define RF_FENCE_FENCER_TARGET_TARGET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "nbd_client.h"

@@ -14,7 +14,6 @@
 #include <limits.h>
 #include <linux/dm-ioctl.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +24,7 @@
 
 #include "request.h"
 
-#define NEXT(function) ((__typeof__(function) *)dlsym(RTLD_NEXT, #function))
+#define NEXT(function) ((typeof(function) *)dlsym(RTLD_NEXT, #function))
 
 /* Store the path of a file of the host, and return true if that file exists. */
 static bool find_host_file(char path[PATH_MAX], const char *name)

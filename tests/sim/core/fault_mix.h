@@ -52,7 +52,6 @@
 #ifndef RF_TESTS_SIM_CORE_FAULT_MIX_H
 #define RF_TESTS_SIM_CORE_FAULT_MIX_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemon/lib/format/codec.h"

@@ -3,7 +3,6 @@
 #ifndef RF_TESTS_SIM_CORE_RANDOM_H
 #define RF_TESTS_SIM_CORE_RANDOM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct rng {

@@ -9,7 +9,6 @@
 #ifndef RF_TESTS_SIM_CORE_SIM_H
 #define RF_TESTS_SIM_CORE_SIM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -19,7 +19,7 @@ void days_started(struct daemon *d);
 int days_helper(struct rf_helper *h, const char *name, void (*work)(void *arg, int socket),
 		void *daemon);
 /* Terminates the run because the daemon made a call that is not simulated (see build.mk). */
-__attribute__((noreturn)) void days_unsimulated(const char *name);
+[[noreturn]] void days_unsimulated(const char *name);
 void days_decision(const struct rf_decision *d);
 void days_sent(const uint8_t *message, size_t len);
 /* Stores the datagram to send when this daemon dies. A length of 0 clears it. */

@@ -27,7 +27,7 @@ struct plan {
 	struct run *run; /* This array is shared with the processes that run the clusters. */
 };
 
-__attribute__((noreturn)) static void exit_with_usage(void)
+[[noreturn]] static void exit_with_usage(void)
 {
 	fputs("usage: rf-sim-daemon [--days N] [--jobs N] [--seed N] [--every MINUTES]\n"
 	      "               [--pool] [--lasting] [--trace] [--keep] [--plant NAME]\n",

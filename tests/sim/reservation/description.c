@@ -11,7 +11,7 @@
 #include "fence/fencer/reservation/restrict.h"
 #include "world.h"
 
-__typeof__(rf_array_describe) __wrap_rf_array_describe;
+typeof(rf_array_describe) __wrap_rf_array_describe;
 int __wrap_rf_array_describe(struct rf_array *a, const char *sysfs, dev_t device)
 {
 	(void)sysfs, (void)device;

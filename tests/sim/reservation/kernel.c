@@ -38,8 +38,8 @@ static struct file {
 /* These are the heap blocks of each fencer process. */
 static void *blocks[HOSTS_MAX][BLOCKS_MAX];
 
-__typeof__(calloc) __real_calloc, __wrap_calloc;
-__typeof__(free) __real_free, __wrap_free;
+typeof(calloc) __real_calloc, __wrap_calloc;
+typeof(free) __real_free, __wrap_free;
 
 static void replace_block(const void *old, void *new)
 {
@@ -130,14 +130,14 @@ bool rf_pr_has_new_disk(int fd)
 	return has_event;
 }
 
-__typeof__(epoll_create1) __wrap_epoll_create1;
+typeof(epoll_create1) __wrap_epoll_create1;
 int __wrap_epoll_create1(int flags)
 {
 	(void)flags;
 	return new_file(NULL);
 }
 
-__typeof__(epoll_ctl) __wrap_epoll_ctl;
+typeof(epoll_ctl) __wrap_epoll_ctl;
 int __wrap_epoll_ctl(int epoll, int operation, int fd, struct epoll_event *event)
 {
 	(void)epoll, (void)operation, (void)fd, (void)event;

@@ -10,7 +10,6 @@
 #ifndef RF_TESTS_SIM_RESERVATION_WORLD_H
 #define RF_TESTS_SIM_RESERVATION_WORLD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -32,7 +32,7 @@ static void report_event(const char *event, const char *text)
 /* Writes as QEMU does. An asynchronous direct write can outlive its process. */
 static int run_guest(const char *device)
 {
-	static _Alignas(4096) char block[4096];
+	static alignas(4096) char block[4096];
 	int fd = open(device, O_WRONLY | O_DIRECT | O_CLOEXEC);
 	bool is_writing = false;
 	struct io_uring_cqe *done;

@@ -11,7 +11,6 @@
 #include <fcntl.h>
 #include <scsi/sg.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <sys/ioctl.h>

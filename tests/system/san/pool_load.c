@@ -14,7 +14,6 @@
 #include <arpa/inet.h>
 #include <err.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,9 +24,9 @@
 #include <time.h>
 #include <unistd.h>
 
-static _Noreturn void write_counter(const char *device, off_t index)
+[[noreturn]] static void write_counter(const char *device, off_t index)
 {
-	static _Alignas(4096) uint64_t block[512];
+	static alignas(4096) uint64_t block[512];
 	int fd = open(device, O_WRONLY | O_DIRECT);
 
 	if (fd < 0)
@@ -39,7 +38,7 @@ static _Noreturn void write_counter(const char *device, off_t index)
 	}
 }
 
-static _Noreturn void append_records(const char *path, const char *address)
+[[noreturn]] static void append_records(const char *path, const char *address)
 {
 	const struct sockaddr_in to = {AF_INET, htons(7001), {inet_addr(address)}, {0}};
 	int sock = socket(AF_INET, SOCK_DGRAM, 0), fd = open(path, O_WRONLY | O_APPEND);

@@ -17,7 +17,7 @@
 
 int main(int argc, char **argv)
 {
-	static _Alignas(4096) char sector[SECTOR];
+	static alignas(4096) char sector[SECTOR];
 	struct ringfence *handle = NULL;
 	int fd;
 

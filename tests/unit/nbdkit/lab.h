@@ -9,7 +9,6 @@
 
 #include <libnbd.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <setjmp.h>
 #include <cmocka.h>

@@ -7,7 +7,6 @@
 #ifndef RF_TESTS_UNIT_NBDKIT_LOSSY_MEDIUM_H
 #define RF_TESTS_UNIT_NBDKIT_LOSSY_MEDIUM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct medium {

@@ -7,7 +7,6 @@
 #ifndef RF_TESTS_SIM_RESERVATION_ARRAY_TARGET_H
 #define RF_TESTS_SIM_RESERVATION_ARRAY_TARGET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef RF_TOOLS_CLI_COMMANDS_NBD_DOWNSTREAM_H
 #define RF_TOOLS_CLI_COMMANDS_NBD_DOWNSTREAM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

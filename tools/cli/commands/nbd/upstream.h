@@ -7,7 +7,6 @@
 #define RF_TOOLS_CLI_COMMANDS_NBD_UPSTREAM_H
 
 #include <libnbd.h>
-#include <stdbool.h>
 
 #include "ringfence/key.h"
 

@@ -3,8 +3,6 @@
 #ifndef RF_TOOLS_CLI_COMMANDS_SERVICE_SETUP_LVM_H
 #define RF_TOOLS_CLI_COMMANDS_SERVICE_SETUP_LVM_H
 
-#include <stdbool.h>
-
 struct lvm_request {
 	const char *vg, *config_path;
 	const char *pool; /* NULL selects the only pool. */

@@ -3,7 +3,6 @@
 #ifndef RF_TOOLS_CLI_COMMANDS_TIMING_RECOMMEND_H
 #define RF_TOOLS_CLI_COMMANDS_TIMING_RECOMMEND_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemon/lib/format/timing.h"

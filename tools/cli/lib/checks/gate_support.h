@@ -3,7 +3,6 @@
 #ifndef RF_TOOLS_CLI_LIB_CHECKS_GATE_SUPPORT_H
 #define RF_TOOLS_CLI_LIB_CHECKS_GATE_SUPPORT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Returns true if modules.LIST of the running kernel names `file`. */

@@ -7,7 +7,6 @@
 #ifndef RF_TOOLS_CLI_LIB_DISK_DEVICE_STACK_H
 #define RF_TOOLS_CLI_LIB_DISK_DEVICE_STACK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "daemon/lib/sys/block.h"

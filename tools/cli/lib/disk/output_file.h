@@ -3,7 +3,6 @@
 #ifndef RF_TOOLS_CLI_LIB_DISK_OUTPUT_FILE_H
 #define RF_TOOLS_CLI_LIB_DISK_OUTPUT_FILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/stat.h>
 

@@ -82,7 +82,7 @@ bool operation_is_cancelled(void)
 }
 
 /* Copies the worker's output until it has exited, and exits with its status. */
-__attribute__((noreturn)) static void relay_worker(const int from[2])
+[[noreturn]] static void relay_worker(const int from[2])
 {
 	struct pollfd pipes[2] = {{from[0], POLLIN, 0}, {from[1], POLLIN, 0}};
 	bool has_exited = false;

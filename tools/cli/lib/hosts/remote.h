@@ -8,7 +8,6 @@
 #define RF_TOOLS_CLI_LIB_HOSTS_REMOTE_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ringfence/key.h"

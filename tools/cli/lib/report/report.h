@@ -7,7 +7,6 @@
 #ifndef RF_TOOLS_CLI_LIB_REPORT_REPORT_H
 #define RF_TOOLS_CLI_LIB_REPORT_REPORT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct dump_options {

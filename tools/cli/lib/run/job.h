@@ -10,7 +10,6 @@
 #ifndef RF_TOOLS_CLI_LIB_RUN_JOB_H
 #define RF_TOOLS_CLI_LIB_RUN_JOB_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "daemon/lib/sys/process_tree.h"

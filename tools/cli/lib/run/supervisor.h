@@ -10,7 +10,6 @@
 #define RF_TOOLS_CLI_LIB_RUN_SUPERVISOR_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ringfence/ringfence.h"

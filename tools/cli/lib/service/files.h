@@ -8,7 +8,6 @@
 #ifndef RF_TOOLS_CLI_LIB_SERVICE_FILES_H
 #define RF_TOOLS_CLI_LIB_SERVICE_FILES_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "daemon/service/service_list.h"

@@ -91,7 +91,7 @@ static void report_lost_part(struct service_report *r, const struct service *s)
 {
 	struct service_part part;
 
-	_Static_assert(sizeof(r->text) >= RF_SERVICE_TEXT_BYTES, "The message must fit.");
+	static_assert(sizeof(r->text) >= RF_SERVICE_TEXT_BYTES, "The message must fit.");
 	for (unsigned i = 0; i < s->files; i++) {
 		service_part_load(&s->file[i], &part);
 		if (service_part_is_lost(s, &part, r->text)) {

@@ -3,7 +3,6 @@
 #ifndef RF_TOOLS_CLI_LIB_SERVICE_SYSTEMCTL_H
 #define RF_TOOLS_CLI_LIB_SERVICE_SYSTEMCTL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemon/service/service_list.h"
