@@ -69,7 +69,7 @@ expect_exit 0 in_root sh -ec 'cd /usr/share/doc/libringfence-dev/examples
 expect_exit 1 in_root /tmp/rf-example vol0 /run/nobody
 said_of '^rf-example: open: .*/run/nobody'
 rm "$MACHINE/tmp/rf-example"
-expect_exit 0 in_root gcc -fsyntax-only -include ringfence/ringfence.h -x c /dev/null
+expect_exit 0 in_root gcc -std=c11 -Wpedantic -Werror -fsyntax-only -include ringfence/ringfence.h -x c /dev/null
 
 # What bash offers, in a bash of its own that reads what is installed.
 expect_exit 0 in_root bash -c '. /usr/share/bash-completion/completions/ringfence &&

@@ -4,7 +4,7 @@
 #
 #   make check-no-io-uring     Test without io_uring, and run the demo with and without it.
 #   make check-clang           Build the product with clang.
-#   make check-sysroots        Build for EL 9 and EL 10, with gcc 7 and the newest gcc.
+#   make check-sysroots        Build for EL 9 and EL 10. GLIBC selects versions of the C library.
 #   make check-debian-stable   Test on Debian stable, or on RELEASE. SUITES selects the suites.
 #   make check-rpm             Lint, install, upgrade and remove the RPM packages.
 #   make check-firewall        Test with firewalld and with ufw.
@@ -24,7 +24,7 @@ check-clang:
 	@$(call rf_record,clang,^ringfenced [0-9]) build/clang-22$(if $(rf_quick),-quick)/bin/ringfenced --version
 
 check-sysroots:
-	$(rf_with_make) $(call rf_record,sysroots,^sysroots: PASS) tests/system/hosts/sysroots $(PAIRS)
+	$(rf_with_make) $(call rf_record,sysroots,^sysroots: PASS) tests/system/hosts/sysroots $(GLIBC)
 
 check-no-io-uring: test-programs $(addprefix $(B)/tests/,loop disk net fencer-client)
 	@RF_SIDE_BY_SIDE=2 tests/lib/run no-io-uring tests/system/hosts/demo.sh tests/system/hosts/no-io-uring.sh
