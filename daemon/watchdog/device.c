@@ -72,9 +72,8 @@ struct error_buffer {
 	size_t bytes;
 };
 
-#define watchdog_error(m, rc, format, ...)                  \
-	rf_errmsg((m)->text, (m)->bytes, rc, "%s: " format, \
-		  (m)->device __VA_OPT__(, ) __VA_ARGS__)
+#define watchdog_error(m, rc, format, ...) \
+	rf_errmsg((m)->text, (m)->bytes, rc, "%s: " format, (m)->device, ##__VA_ARGS__)
 
 static bool is_software_watchdog(const char *identity)
 {

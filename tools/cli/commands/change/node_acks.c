@@ -74,7 +74,7 @@ static bool is_node_joined(uint32_t node)
 
 /* Reports an error about a node. `text` must start with %u and %s for its ID and host name. */
 #define fail_for_node(node, text, ...) \
-	fail(RF_EXIT_UNSAFE, text, node, monitor.slot[node].host __VA_OPT__(, ) __VA_ARGS__)
+	fail(RF_EXIT_UNSAFE, text, node, monitor.slot[node].host, ##__VA_ARGS__)
 
 int node_acks_check_support(struct change *c)
 {
