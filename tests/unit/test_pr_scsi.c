@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests against a mock SG_IO that PERSISTENT RESERVE IN stays within QEMU's transfer limit. */
+/* Tests the transfer lengths, the results and the log of SCSI commands against a mock SG_IO. */
 #include <errno.h>
 #include <scsi/sg.h>
 #include <setjmp.h>
@@ -15,7 +15,7 @@
 
 static unsigned registrations;
 static bool hides_truncation; /* as Linux's target does */
-static uint8_t sense_key;     /* PERSISTENT RESERVE OUT fails with this key. */
+static uint8_t sense_key;     /* PERSISTENT RESERVE OUT fails with this key, unless it is 0. */
 
 static void put(uint8_t *to, uint64_t value, unsigned bytes)
 {
@@ -32,8 +32,8 @@ int __wrap_ioctl(int fd, unsigned long request, struct sg_io_hdr *io)
 
 	(void)fd, (void)request;
 	if (io->cmdp[0] == 0x5f) {
-		io->status = 2;
-		io->sb_len_wr = 18;
+		io->status = sense_key ? 2 : 0;
+		io->sb_len_wr = sense_key ? 18 : 0;
 		io->sbp[0] = 0x70;
 		io->sbp[2] = sense_key;
 		return 0;
@@ -93,10 +93,39 @@ static void temporary_error_of_an_abort_is_a_failure(void **state)
 	assert_int_equal(rf_pr_scsi_command(&path, RF_PR_PREEMPT_ABORT, 1, 2), RF_PR_AMBIGUOUS);
 }
 
+/* Send a command that ends with this sense key, and return true if that writes to stderr. */
+static bool is_logged(struct rf_pr_dev_path *path, enum rf_pr_verb verb, uint8_t key)
+{
+	FILE *original = stderr;
+	char text[256] = "";
+
+	sense_key = key;
+	stderr = fmemopen(text, sizeof(text), "w");
+	rf_pr_scsi_command(path, verb, 1, 2);
+	fclose(stderr);
+	stderr = original;
+	return text[0];
+}
+
+static void only_a_lasting_failure_is_logged_once(void **state)
+{
+	static struct rf_pr_dev_path path;
+
+	(void)state;
+	assert_true(is_logged(&path, RF_PR_RESERVE, 0xb));
+	assert_false(is_logged(&path, RF_PR_RESERVE, 0xb));
+	assert_true(is_logged(&path, RF_PR_PREEMPT_ABORT, 0xb));
+	assert_false(is_logged(&path, RF_PR_RESERVE, 0));
+	assert_false(is_logged(&path, RF_PR_PREEMPT_ABORT, 0xb));
+	assert_false(is_logged(&path, RF_PR_PREEMPT_ABORT, 0));
+	assert_true(is_logged(&path, RF_PR_PREEMPT_ABORT, 0xb));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(temporary_error_of_an_abort_is_a_failure),
+		cmocka_unit_test(only_a_lasting_failure_is_logged_once),
 		cmocka_unit_test(full_status_fits),
 		cmocka_unit_test(long_list_falls_back_to_read_keys),
 	};

@@ -15,6 +15,13 @@
 
 #define RF_PR_DATA_BYTES 16384u
 
+/* This is the failure that was logged last. `command` is NULL if that command has succeeded
+ * since. */
+struct rf_pr_logged_error {
+	const char *command;
+	char cause[RF_PR_ERROR_BYTES];
+};
+
 /* A job holds the current request for one path and its result. */
 struct rf_pr_job {
 	enum { RF_PR_JOB_COMMAND, RF_PR_JOB_READ_STATE, RF_PR_JOB_READ_CAPS } type;
@@ -52,11 +59,7 @@ struct rf_pr_dev_path {
 	bool lacks_full_status; /* The SCSI device does not support READ FULL STATUS. */
 	bool lacks_aptpl;       /* The device rejects registrations with APTPL or PTPL. */
 	bool has_short_host_id; /* The NVMe host identifier has 64 bits instead of 128. */
-	/*
-	 * `logged_error` is the cause of the last failed command that was logged, or "" if none
-	 * was.
-	 */
-	char logged_error[RF_PR_ERROR_BYTES];
+	struct rf_pr_logged_error logged_error;
 	struct rf_pr_dev_path *next; /* The next entry of rf_pr_dev.aborts. */
 	/* While the worker runs a job, only the worker may access `job` and `data`. */
 	struct rf_worker *worker;
@@ -72,7 +75,7 @@ struct rf_pr_dev {
 	unsigned path_count;
 	/* This list has a copy of the sending path for each pending abort of a pool. */
 	struct rf_pr_dev_path *aborts;
-	char abort_error[RF_PR_ERROR_BYTES]; /* The `logged_error` of the last such copy. */
+	struct rf_pr_logged_error abort_error; /* The `logged_error` of the last such copy. */
 	/*
 	 * `probe` tests whether the device's I/O queues are moving. It is NULL until first
 	 * needed.
@@ -130,13 +133,29 @@ static inline void rf_pr_mark_no_aptpl(struct rf_pr_dev_path *p)
 	p->lacks_aptpl = true;
 }
 
-/* Log a failed command, unless the last failure on this path had the same cause. */
+static inline bool rf_pr_is_logged(const struct rf_pr_dev_path *p, const char *command)
+{
+	return p->logged_error.command && !strcmp(p->logged_error.command, command);
+}
+
+/* Let the next failure of a command be logged, because it has succeeded. */
+static inline void rf_pr_note_command_success(struct rf_pr_dev_path *p, const char *command)
+{
+	if (rf_pr_is_logged(p, command))
+		p->logged_error.command = nullptr;
+}
+
+/*
+ * Log a failed command, unless it keeps failing on this path with the same cause. `command`
+ * must be a string constant.
+ */
 static inline void rf_pr_log_command_error(struct rf_pr_dev_path *p, const char *command,
 					   const char *cause)
 {
-	if (!strcmp(p->logged_error, cause))
+	if (rf_pr_is_logged(p, command) && !strcmp(p->logged_error.cause, cause))
 		return;
-	snprintf(p->logged_error, sizeof(p->logged_error), "%s", cause);
+	p->logged_error.command = command;
+	snprintf(p->logged_error.cause, sizeof(p->logged_error.cause), "%s", cause);
 	fprintf(stderr, "ringfence-fencer: %s: %s failed: %s.\n", p->blockdev.name, command,
 		cause);
 }

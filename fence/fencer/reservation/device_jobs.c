@@ -228,14 +228,14 @@ static enum rf_pr_status run_separate_abort(struct rf_pr_dev *d, uint64_t id, ui
 		*link = copy_path(rf_pr_dev_find_path(d, id));
 		if (!*link)
 			return RF_PR_ATTENTION;
-		strcpy((*link)->logged_error, d->abort_error);
+		(*link)->logged_error = d->abort_error;
 		start_path_job(d, *link, RF_PR_JOB_COMMAND, RF_PR_PREEMPT_ABORT, own, other);
 	}
 	p = *link;
 	s = wait_for_path_job(d, p);
 	if (s != RF_PR_PENDING) {
 		*link = p->next;
-		strcpy(d->abort_error, p->logged_error);
+		d->abort_error = p->logged_error;
 		rf_pr_dev_release_path(p);
 		d->sent++; /* A read that began during the abort is outdated. */
 	}

@@ -59,6 +59,8 @@ static enum rf_pr_status check_nvme_result(struct rf_pr_dev_path *p, const char 
 
 	if (s == RF_PR_FAILED || s == RF_PR_AMBIGUOUS)
 		log_nvme_error(p, command, r, error);
+	else if (s == RF_PR_OK)
+		rf_pr_note_command_success(p, command);
 	return s;
 }
 
@@ -160,6 +162,7 @@ static int read_nvme_report(struct rf_pr_dev_path *p, int nsid)
 enum rf_pr_status rf_pr_nvme_read_state(struct rf_pr_dev_path *p, struct rf_pr_state *state,
 					unsigned *commands)
 {
+	static const char command[] = "Reservation Report";
 	int r, nsid = ioctl(p->fd, NVME_IOCTL_ID);
 
 	if (nsid <= 0)
@@ -175,9 +178,10 @@ enum rf_pr_status rf_pr_nvme_read_state(struct rf_pr_dev_path *p, struct rf_pr_s
 	if (r == STATUS_INVALID_OPCODE)
 		return RF_PR_UNSUPPORTED;
 	if (r) {
-		log_nvme_error(p, "Reservation Report", r > 0 ? r | STATUS_DNR : r, errno);
+		log_nvme_error(p, command, r > 0 ? r | STATUS_DNR : r, errno);
 		return RF_PR_FAILED;
 	}
+	rf_pr_note_command_success(p, command);
 	return rf_pr_parse_nvme(p->data, sizeof(p->data), !p->has_short_host_id, state)
 		       ? RF_PR_FAILED
 		       : RF_PR_OK;

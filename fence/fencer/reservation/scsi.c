@@ -108,6 +108,8 @@ static enum rf_pr_status check_scsi_result(struct rf_pr_dev_path *p, const struc
 		rf_pr_describe_scsi_status(io->host_status, io->status, io->sbp, io->sb_len_wr,
 					   cause, sizeof(cause));
 		rf_pr_log_command_error(p, get_command_name(io->cmdp), cause);
+	} else if (s == RF_PR_OK) {
+		rf_pr_note_command_success(p, get_command_name(io->cmdp));
 	}
 	return s;
 }
@@ -194,13 +196,16 @@ static enum rf_pr_status register_scsi_key(struct rf_pr_dev_path *p, uint64_t ow
  */
 static enum rf_pr_status reset_logical_unit(struct rf_pr_dev_path *p)
 {
+	static const char command[] = "LOGICAL UNIT RESET";
 	int scope = SG_SCSI_RESET_DEVICE | RESET_NO_ESCALATE;
 
-	if (!ioctl(p->fd, SG_SCSI_RESET, &scope))
+	if (!ioctl(p->fd, SG_SCSI_RESET, &scope)) {
+		rf_pr_note_command_success(p, command);
 		return RF_PR_OK;
+	}
 	if (errno == EAGAIN || errno == ENODEV)
 		return RF_PR_ATTENTION;
-	rf_pr_log_command_error(p, "LOGICAL UNIT RESET", rf_error_text(errno));
+	rf_pr_log_command_error(p, command, rf_error_text(errno));
 	return RF_PR_FAILED;
 }
 
