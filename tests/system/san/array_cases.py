@@ -14,7 +14,6 @@ from wire import CHANGES, FCP_CDB, FCP_COMMAND, FCP_EXCHANGE, FCP_RESPONSE, FULL
 
 IDLE_S = int(os.environ.get("IDLE_SECONDS") or 10)
 IQN = "iqn.2026-01.test.ringfence"
-STALL_S = 15
 MULTIPATHD_POLL_S = 5
 RECOVERY_MIN_MS = 8000  # See RECOVERY_MIN_NS.
 # A transition lasts longer than the lease of 35 s that the path timeouts alone would need.
@@ -60,10 +59,10 @@ def repair_paths(trial: Trial) -> str:
 
 
 def stall_array(trial: Trial) -> str:
-    """The array stalls for 15 s, which ends all sessions."""
+    """The array stalls for a time that ends all sessions."""
     with expect_no_disruption(trial.cluster):
         trial.cluster.array.pause()
-        time.sleep(STALL_S)
+        time.sleep(trial.cluster.array.stall_s)
         trial.cluster.array.resume()
     return "no error, same epoch"
 

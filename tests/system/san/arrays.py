@@ -29,6 +29,8 @@ class Array:
     count_paths = "multipathd show topology | grep -cE 'active (ready|ghost)'"
     # The target supports APTPL or PTPL.
     keeps_keys = True
+    # The case `stall` pauses the array for this long.
+    stall_s = 15
 
     def prepare(self) -> None:
         """Download and build whatever the array needs."""
@@ -240,6 +242,9 @@ class FibreChannel(Lio):
     kind = "fc"
     modules = ("fcoe", "tcm_fc", "target_core_iblock")
     groups = (1, 2)
+    # Taking the fabrics down, the FCoE login and multipathd's checker add up to 14 s to the hosts' outage. The sum must
+    # stay below the three quarters of the lease of 35 s that a dm-flakey gate guarantees (dm-ringfence(7), "Deadline").
+    stall_s = 8
 
     def list_initiators(self) -> list[str]:
         return [f"{host.number:02}" for host in HOSTS.values()]
