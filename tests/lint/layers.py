@@ -24,7 +24,7 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/lib/area", "config"),
 
     # The services of this host, which the daemon and the command both inspect and stop
-    ("daemon/service", "lib/sys lib/format"),
+    ("daemon/service", "lib/config lib/format"),
     ("daemon/service/stop", "daemon/service daemon/lib/cache"),
 
     # The protocol, and the I/O that it needs

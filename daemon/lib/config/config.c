@@ -22,56 +22,9 @@
 /* The size of inih's line buffer, minus the newline and the NUL. */
 #define LINE_MAX_BYTES 198
 
-static unsigned edit_distance(const char *a, const char *b)
-{
-	unsigned row[64], n = (unsigned)strlen(b);
-
-	if (n >= 63 || strlen(a) >= 63)
-		return UINT_MAX;
-	for (unsigned j = 0; j <= n; j++)
-		row[j] = j;
-	for (unsigned i = 1; a[i - 1]; i++) {
-		unsigned diagonal = row[0];
-
-		row[0] = i;
-		for (unsigned j = 1; j <= n; j++) {
-			unsigned up = row[j];
-
-			row[j] =
-				MIN(MIN(up, row[j - 1]) + 1, diagonal + (a[i - 1] != b[j - 1]));
-			diagonal = up;
-		}
-	}
-	return row[n];
-}
-
-struct suggestion {
-	const char *name;
-	unsigned distance;
-};
-
-static void update_suggestion(struct suggestion *n, const char *input, const char *name)
-{
-	unsigned d = edit_distance(input, name);
-
-	if (d < n->distance) {
-		n->distance = d;
-		n->name = name;
-	}
-}
-
-/*
- * Returns the most similar known name if it is close enough to be a likely correction of
- * `input`, or NULL.
- */
-static const char *get_suggestion(const struct suggestion *n, const char *input)
-{
-	return n->name && n->distance <= 2 + strlen(input) / 4 ? n->name : NULL;
-}
-
 static int report_unknown_key(struct config_parser *p, const char *name)
 {
-	struct suggestion n = {NULL, UINT_MAX};
+	struct rf_suggestion n = {NULL, UINT_MAX};
 	const char *section_name = p->section == SECTION_VOLUME ? rf_config_section(p->volume)
 								: rf_section_names[p->section];
 	const char *suggested;
@@ -91,9 +44,9 @@ static int report_unknown_key(struct config_parser *p, const char *name)
 				section_name, name,
 				rf_section_names[rf_config_keys[i].section]);
 		if (rf_config_keys[i].section == p->section)
-			update_suggestion(&n, name, rf_config_keys[i].name);
+			rf_suggestion_update(&n, name, rf_config_keys[i].name);
 	}
-	suggested = get_suggestion(&n, name);
+	suggested = rf_suggestion_get(&n, name);
 	if (suggested)
 		return parse_error(p, "Unknown key in [%s]: \"%s\". Did you mean \"%s\"?",
 				   section_name, name, suggested);
@@ -170,7 +123,7 @@ static int begin_volume(struct config_parser *p, const char *name, bool is_pool)
 
 static int report_unknown_section(struct config_parser *p, const char *name)
 {
-	struct suggestion n = {NULL, UINT_MAX};
+	struct rf_suggestion n = {NULL, UINT_MAX};
 	const char *suggested;
 
 	if (!strcasecmp(name, "timing"))
@@ -180,9 +133,9 @@ static int report_unknown_section(struct config_parser *p, const char *name)
 			"`ringfence change` sets them. Remove this section.",
 			name);
 	for (int i = SECTION_CLUSTER; i < SECTION_COUNT; i++)
-		update_suggestion(&n, name, rf_section_names[i]);
-	update_suggestion(&n, name, "pool");
-	suggested = get_suggestion(&n, name);
+		rf_suggestion_update(&n, name, rf_section_names[i]);
+	rf_suggestion_update(&n, name, "pool");
+	suggested = rf_suggestion_get(&n, name);
 	if (suggested)
 		return parse_error(p, "Unknown section [%s]. Did you mean [%s]?", name,
 				   suggested);

@@ -4,6 +4,7 @@
 #define RF_DAEMON_LIB_CONFIG_PARSE_H
 
 #include "config.h"
+#include "syntax.h"
 
 enum config_section {
 	SECTION_NONE,
@@ -19,7 +20,6 @@ enum config_section {
 	SECTION_COUNT
 };
 
-#define RF_LIST_SEPARATORS " \t,;"
 #define RF_CONFIG_KEYS_MAX 64 /* Maximum number of rows in rf_config_keys. */
 
 struct config_parser {
@@ -63,19 +63,6 @@ void rf_parse_warn(struct config_parser *p, struct rf_config_location at, const 
 		   ...) __attribute__((format(printf, 3, 4)));
 #define parse_error_at(p, ...) rf_parse_error(p, __VA_ARGS__)
 #define parse_error(p, ...) rf_parse_error(p, (p)->location, __VA_ARGS__)
-
-/* Returns the reason why the text cannot be read line by line, or NULL if it can. */
-const char *rf_normalize_check_encoding(const char *text, size_t len);
-/*
- * Normalizes a line in place. Replaces Unicode spaces and typographic quotes, and removes a
- * trailing carriage return and a trailing comment. Escapes semicolons, at which inih would cut
- * the line. Stores the removed comment if it began with a semicolon, and otherwise "".
- */
-void rf_normalize_line(char *line, char semicolon_comment[RF_CONFIG_VALUE_BYTES]);
-/* Restores the escaped semicolons in a value that inih has returned. */
-void rf_normalize_unescape(char *value);
-/* Removes a pair of quotes that encloses the whole value. */
-void rf_normalize_unquote(char *value);
 
 typedef int (*list_item_parser)(struct config_parser *p, const char *key, const char *item);
 

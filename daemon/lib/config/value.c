@@ -25,20 +25,13 @@ static int set_text(struct config_parser *p, const char *key, const char *value,
 	return 0;
 }
 
-/*
- * Names have a restricted character set, because they are used in file names and command
- * arguments.
- */
 int rf_value_set_name(struct config_parser *p, const char *key, const char *value, char *to,
 		      size_t bytes)
 {
-	if (strspn(value, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-			  "_.-") != strlen(value) ||
-	    *value == '.' || *value == '-')
-		return parse_error(p,
-				   "Invalid %s \"%s\". Use only letters, digits, '_', '-' and "
-				   "'.', and begin with a letter, a digit or '_'.",
-				   key, value);
+	char error[RF_SYNTAX_ERROR_BYTES];
+
+	if (rf_syntax_name(key, value, error))
+		return parse_error(p, "%s", error);
 	return set_text(p, key, value, to, bytes);
 }
 
@@ -60,80 +53,20 @@ static int set_path(struct config_parser *p, const char *key, const char *value,
 static int set_number(struct config_parser *p, const char *key, const char *value, uint32_t min,
 		      uint32_t max, uint32_t *to)
 {
-	unsigned long long n;
-	char *end;
+	char error[RF_SYNTAX_ERROR_BYTES];
 
-	errno = 0;
-	n = strtoull(value, &end, 10);
-	if (end > value && *end && strchr(".,' _", *end) && end[1] >= '0' && end[1] <= '9')
-		return parse_error(p,
-				   "Invalid %s \"%s\". The value must be one whole number, "
-				   "without separators.",
-				   key, value);
-	if (*value < '0' || *value > '9' || *end)
-		return parse_error(p, "Invalid %s \"%s\". The value must be a number.", key,
-				   value);
-	if (errno || n < min || n > max)
-		return parse_error(p, "Invalid %s \"%s\". The value must be from %u to %u.",
-				   key, value, min, max);
-	*to = (uint32_t)n;
-	return 0;
-}
-
-/* Returns why `rest`, the text after the number of a duration, is not a valid unit. */
-static const char *explain_invalid_unit(const char *rest)
-{
-	if (!*rest)
-		return "The duration needs a unit: ms, s, min or h.";
-	if (*rest == ',')
-		return "A comma is ambiguous. Use a decimal point and no thousands separator, "
-		       "as in 1.5 s or 1500 ms.";
-	if (rest[strcspn(rest, "0123456789")])
-		return "Write one number without separators and one unit, as in 90 s.";
-	return "The unit is unknown. Use ms, s, min or h.";
+	return rf_syntax_number(key, value, min, max, to, error) ? parse_error(p, "%s", error)
+								 : 0;
 }
 
 static int set_duration(struct config_parser *p, const char *key, const char *value,
 			uint32_t min_ms, uint32_t max_ms, uint32_t *to_ms)
 {
-	static const struct {
-		const char *unit;
-		unsigned ms;
-	} units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"min", 60000}, {"h", 3600000}};
-	const char *point = strchr(value, '.');
-	char *end;
-	double n = strtod(value, &end);
+	char error[RF_SYNTAX_ERROR_BYTES];
 
-	/*
-	 * Accept only digits and a decimal point, as the command line options do. strtod()
-	 * would also accept 0x10 and 1e3.
-	 */
-	if (*value < '0' || *value > '9' || end != value + strspn(value, "0123456789."))
-		return parse_error(p,
-				   "Invalid %s \"%s\". The value must be a duration, such as "
-				   "500 ms, 10 s or 2 min.",
-				   key, value);
-	end += strspn(end, " \t");
-	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
-		/* The duration 0 needs no unit. */
-		if ((n > 0 || *end) && strcasecmp(end, units[i].unit))
-			continue;
-		if (n * units[i].ms > max_ms || n * units[i].ms < min_ms)
-			return parse_error(
-				p, "Invalid %s \"%s\". The value must be from %u ms to %u ms.",
-				key, value, min_ms, max_ms);
-		*to_ms = (uint32_t)(n * units[i].ms + 0.5);
-		/* The author of 30.000 ms probably means 30 seconds. */
-		if ((units[i].ms == 1 && point && strspn(point + 1, "0123456789") == 3) ||
-		    (n > 0 && !*to_ms))
-			return parse_error(
-				p,
-				"Invalid %s \"%s\". The value would be read as %u ms. Write "
-				"whole milliseconds without a thousands separator.",
-				key, value, *to_ms);
-		return 0;
-	}
-	return parse_error(p, "Invalid %s \"%s\". %s", key, value, explain_invalid_unit(end));
+	return rf_syntax_duration(key, value, min_ms, max_ms, to_ms, error)
+		       ? parse_error(p, "%s", error)
+		       : 0;
 }
 
 static int set_choice(struct config_parser *p, const char *key, const char *value,
