@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Keeps the wanted state and the events of the services of each volume that this node leads.
+ * They are the annex of the committed state (ringfence/annex.h), so a new leader has loaded
+ * them before its reconcile hook runs. No function waits for the quorum disks.
+ */
+#ifndef RF_DAEMON_STATE_SERVICE_RECORDS_H
+#define RF_DAEMON_STATE_SERVICE_RECORDS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "ringfence/annex.h"
+
+struct daemon;
+
+struct rf_wanted_state {
+	/* RF_ACTION_START, RF_ACTION_STOP or RF_ACTION_UNMOUNT. */
+	enum rf_service_action action;
+	/*
+	 * The records are unreadable, so the service may have been stopped. The action is then
+	 * RF_ACTION_STOP, and `ringfence start VOLUME` is the remedy.
+	 */
+	bool is_unreadable;
+	/*
+	 * Identifies the last `ringfence start` or `ringfence restart` of the service in this
+	 * leadership and this daemon; 0 = none. The supervisor acts once on each nonzero value.
+	 * A start also applies to a service that has failed or was stopped with systemctl.
+	 */
+	uint64_t start_id, restart_id;
+	/* The remaining fields describe a stop. They are 0 or "" if they are unknown. */
+	uint64_t unix_ns;
+	uint32_t node;
+	char user[RF_SERVICE_USER_BYTES], reason[RF_SERVICE_REASON_BYTES];
+};
+
+/*
+ * Gets the wanted state of a service. `volume` is an index in the configuration. Returns false
+ * unless this node owns the volume's epoch and has loaded the records. No service may start
+ * then.
+ */
+bool rf_service_records_get(const struct daemon *daemon, uint32_t volume, const char *service,
+			    struct rf_wanted_state *wanted);
+
+/* Registers the function that is called after a load, and after each request. */
+void rf_service_records_watch(void (*on_change)(struct daemon *daemon, uint32_t volume));
+
+/*
+ * Adds a change of a service's state to the history, unless this node does not lead the volume
+ * or the last event of the service in this epoch has the same state. `state` is the word that
+ * the status shows. An outage lasts from any other state until "running". `ringfence history`
+ * derives the outage and the user from the neighbouring entries.
+ */
+void rf_service_records_add_event(struct daemon *daemon, uint32_t volume, const char *service,
+				  const char *state, const char *cause);
+
+#endif
