@@ -167,7 +167,8 @@ enum rf_ctl_verb {
 	 * precedes the result, unless the daemon cannot perform the check.
 	 */
 	RF_CTL_CHECK_HANDOVER = 31,
-	RF_CTL_VERB_LAST = 31,
+	RF_CTL_SUPERVISE = 32, /* Reports a service and returns its orders (supervision.h). */
+	RF_CTL_VERB_LAST = 32,
 };
 
 /* The client provides storage, so it stops only after the writeback of an orderly stop. */
@@ -270,6 +271,7 @@ enum rf_ctl_kind {
 	RF_CTL_ROW_RESULT = 19,
 	RF_CTL_ROW_VALUES = 20,
 	RF_CTL_ROW_OBSTACLES = 21,
+	RF_CTL_ROW_ORDERS = 22,
 };
 
 struct rf_ctl_head {
@@ -612,6 +614,8 @@ enum rf_ctl_what {
 	 * receive both events.
 	 */
 	RF_CTL_EV_END = 5,
+	/* The orders for a service of the volume have changed (supervision.h). */
+	RF_CTL_EV_ORDERS = 6,
 };
 
 /* Exit codes of the command-line tool. The daemon also returns them in rf_ctl_done.code. */
