@@ -159,7 +159,8 @@ enum rf_event_kind {
 	RF_EV_PRESENCE,   /* A host that uses a volume of this area has reported its rank. */
 	RF_EV_OBSTACLE,   /* The status report of this node or of a peer has changed. */
 	RF_EV_STOP,       /* The stop that RF_DO_STOP has requested continues or has ended. */
-	RF_EV_LAST = RF_EV_STOP,
+	RF_EV_PLACEMENT,  /* The services of a volume now suit a node better or worse. */
+	RF_EV_LAST = RF_EV_PLACEMENT,
 };
 
 enum rf_admin {
@@ -287,6 +288,11 @@ struct rf_event {
 			uint32_t volume, node;
 			uint8_t reported; /* enum rf_obstacle plus 1; 0 = no report. */
 		} obstacle;
+		struct {
+			uint32_t volume, node;
+			uint8_t cost; /* A node with a lower cost is preferred. The default is
+					 0. */
+		} placement;
 		struct {
 			uint32_t volume;
 			enum rf_impairment_kind kind;
@@ -642,6 +648,7 @@ struct rf_core_volume {
 	/* The node delays its next campaign because its fence or reconcile hook failed. */
 	bool backs_off;
 	const uint8_t *reported; /* For each node ID, the value of the last RF_EV_OBSTACLE. */
+	const uint8_t *cost;     /* For each node ID, the value of the last RF_EV_PLACEMENT. */
 	bool has_no_device;      /* The node does not campaign because of RF_IMPAIRED_DEVICE. */
 	/* Why this leader keeps the volume, and the impairment to which that applies. */
 	enum rf_policy_verdict verdict;

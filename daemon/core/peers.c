@@ -651,8 +651,8 @@ static uint32_t count_heard_live_nodes(const struct rf_core *c, uint32_t j)
 
 /*
  * Return this node's rank as a candidate for the volume, where 0 is the best (rule RANK). Nodes
- * in contact with more nodes rank first, then nodes with a higher priority. Ties rotate with
- * the volume number, so that one node does not lead all volumes.
+ * in contact with more nodes rank first, then preferred nodes, then nodes with a higher
+ * priority. Ties rotate with the volume number, so that one node does not lead all volumes.
  */
 uint32_t rf_peers_rank(const struct rf_core *c, const struct volume *v)
 {
@@ -669,6 +669,8 @@ uint32_t rf_peers_rank(const struct rf_core *c, const struct volume *v)
 		hears = count_heard_live_nodes(c, j);
 		if (hears != own_heard) {
 			better += hears > own_heard;
+		} else if (v->readiness.cost[j] != v->readiness.cost[c->me]) {
+			better += v->readiness.cost[j] < v->readiness.cost[c->me];
 		} else if (p->priority != c->admin.priority) {
 			better += p->priority > c->admin.priority;
 		} else {

@@ -14,6 +14,13 @@ void rf_readiness_on_report(const struct rf_core *c, struct volume *v, const str
 		v->readiness.reported[e->obstacle.node] = e->obstacle.reported;
 }
 
+void rf_readiness_on_placement(const struct rf_core *c, struct volume *v,
+			       const struct rf_event *e)
+{
+	if (v && RF_RULE(PREFERRED_FIRST, e->placement.node <= c->nodes))
+		v->readiness.cost[e->placement.node] = e->placement.cost;
+}
+
 /* Return the reported obstacle, unless heartbeats show that obstacle sooner and exactly. */
 static enum rf_obstacle get_reported_obstacle(const struct volume *v, uint32_t node)
 {
@@ -39,6 +46,8 @@ enum rf_obstacle rf_readiness_get(const struct rf_core *c, const struct volume *
 	o = rf_obstacle_from_health(peer.health);
 	if (!o && !peer.priority)
 		return RF_OBSTACLE_PRIORITY;
+	if (o == RF_OBSTACLE_PAUSED && v->readiness.reported[node] == RF_OBSTACLE_DRAINED + 1)
+		return RF_OBSTACLE_DRAINED;
 	return o ?: get_reported_obstacle(v, node);
 }
 
@@ -102,6 +111,18 @@ enum rf_obstacle rf_core_obstacle(const struct rf_core *c, uint32_t volume, uint
 	return o;
 }
 
+/* The incarnation that has lost or given up the volume is not expected to campaign. */
+static bool is_preferred_candidate(const struct rf_core *c, const struct volume *v,
+				   uint32_t node)
+{
+	struct rf_core_peer peer;
+
+	rf_core_peer(c, node, &peer);
+	return v->readiness.cost[node] < v->readiness.cost[c->me] &&
+	       peer.incarnation != v->claim.owner_incarnation && rf_peer_is_heard(c, node) &&
+	       !rf_core_obstacle(c, v->number, node);
+}
+
 bool rf_readiness_defers(const struct rf_core *c, const struct volume *v)
 {
 	const enum rf_obstacle_effect own =
@@ -111,12 +132,13 @@ bool rf_readiness_defers(const struct rf_core *c, const struct volume *v)
 	 * The limit applies if the better node does not campaign, for example because of a
 	 * hook.
 	 */
-	if (!own || v->campaign.is_handover_target ||
+	if ((!own && !v->readiness.cost[c->me]) || v->campaign.is_handover_target ||
 	    c->now >= v->campaign.start_ns + 2 * c->suspect_ns)
 		return false;
 	rf_each_other (c, j)
-		if (j != v->claim.owner &&
-		    rf_obstacles[rf_core_obstacle(c, v->number, j)].effect < own)
+		if (is_preferred_candidate(c, v, j) ||
+		    (j != v->claim.owner &&
+		     rf_obstacles[rf_core_obstacle(c, v->number, j)].effect < own))
 			return true;
 	return false;
 }
@@ -131,8 +153,8 @@ static uint32_t count_volumes_led_by(const struct rf_core *c, uint32_t node)
 }
 
 /*
- * The criteria, the most important first, are a milder obstacle, a higher priority, no health
- * flag, and fewer volumes.
+ * The criteria, the most important first, are a milder obstacle, a lower cost of placement, a
+ * higher priority, no health flag, and fewer volumes.
  */
 bool rf_core_is_better_target(const struct rf_core *c, uint32_t volume, uint32_t node,
 			      uint32_t other)
@@ -140,12 +162,15 @@ bool rf_core_is_better_target(const struct rf_core *c, uint32_t volume, uint32_t
 	const enum rf_obstacle_effect
 		effect = rf_obstacles[rf_core_obstacle(c, volume, node)].effect,
 		other_effect = rf_obstacles[rf_core_obstacle(c, volume, other)].effect;
+	const uint8_t *cost = c->volume[volume].readiness.cost;
 	struct rf_core_peer a, b;
 
 	rf_core_peer(c, node, &a);
 	rf_core_peer(c, other, &b);
 	if (effect != other_effect)
 		return effect < other_effect;
+	if (cost[node] != cost[other])
+		return cost[node] < cost[other];
 	if (a.priority != b.priority)
 		return a.priority > b.priority;
 	if (!a.health != !b.health)

@@ -10,15 +10,20 @@ struct volume;
 struct readiness {
 	/* For each node ID, the obstacle of its status report plus 1; 0 = no current report. */
 	uint8_t reported[RF_NODES_MAX + 1];
+	/* For each node ID, how badly it suits the services of the volume; 0 = best. */
+	uint8_t cost[RF_NODES_MAX + 1];
 };
 
 /* Handle RF_EV_OBSTACLE. */
 void rf_readiness_on_report(const struct rf_core *c, struct volume *v,
 			    const struct rf_event *e);
+/* Handle RF_EV_PLACEMENT. */
+void rf_readiness_on_placement(const struct rf_core *c, struct volume *v,
+			       const struct rf_event *e);
 /* Return the obstacle of a node that is known to be running. */
 enum rf_obstacle rf_readiness_get(const struct rf_core *c, const struct volume *v,
 				  uint32_t node);
-/* Return true if this node must let a peer with a milder obstacle campaign first. */
+/* Return true if this node must let a readier or a preferred peer campaign first. */
 bool rf_readiness_defers(const struct rf_core *c, const struct volume *v);
 /* Return the rule that keeps this node from campaigning. The status reports the same result. */
 enum rf_obstacle rf_readiness_find_own_obstacle(const struct rf_core *c,

@@ -111,6 +111,7 @@ void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_vol
 		.verdict = v->policy.verdict,
 		.impairment = v->policy.kind,
 		.reported = v->readiness.reported,
+		.cost = v->readiness.cost,
 		.backs_off = v->holdoff.failures && c->now < v->holdoff.until_ns,
 		.state = v->commit.payload,
 		.state_bytes = v->commit.length,

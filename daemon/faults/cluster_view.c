@@ -174,8 +174,10 @@ void rf_get_volume_verdict(struct rf_verdict *verdict, const struct volume_state
 	in.luns[RF_LUN_DATA] = p->daemon->config.volume[m - p->daemon->volume_state].devices;
 	in.luns[RF_LUN_QUORUM] = p->area.super.disk_count;
 	in.is_storage_late = p->is_heartbeat_late;
-	for (uint32_t node = 1; node <= in.nodes; node++)
+	for (uint32_t node = 1; node <= in.nodes; node++) {
 		view_node(&in.node[node], p, node, in.is_pool ? 0 : m->number);
+		in.node[node].cost = v.cost[node];
+	}
 	rf_verdict_decide(verdict, &in);
 }
 

@@ -260,9 +260,10 @@ static const struct rf_verdict_node *find_next_leader(const struct rf_verdict_in
 		if (n == &in->node[in->leader] || !n->is_known || n->condition.obstacle ||
 		    n->condition.is_fault_severe)
 			continue;
-		if (equals && n->priority > best[0]->priority)
+		if (equals && (n->cost != best[0]->cost ? n->cost < best[0]->cost
+							: n->priority > best[0]->priority))
 			equals = 0;
-		if (!equals || n->priority == best[0]->priority)
+		if (!equals || (n->cost == best[0]->cost && n->priority == best[0]->priority))
 			best[equals++] = n;
 	}
 	return equals ? best[in->number % equals] : NULL;
@@ -339,8 +340,9 @@ static bool check_pool_fences(struct rf_verdict *v, const struct rf_verdict_inpu
 static bool check_paused_hosts(struct rf_verdict *v, const struct rf_verdict_input *in)
 {
 	for_each_node (in, n)
-		if (in->is_pool && n->condition.obstacle == RF_OBSTACLE_PAUSED)
-			return report_obstacle(v, n, RF_OBSTACLE_PAUSED);
+		if (in->is_pool &&
+		    rf_obstacles[n->condition.obstacle].health == RF_HEALTH_PAUSED)
+			return report_obstacle(v, n, n->condition.obstacle);
 	return false;
 }
 

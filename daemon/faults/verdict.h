@@ -16,6 +16,7 @@ struct rf_verdict_node {
 	bool is_known; /* A host has used this node ID, or is configured to use it. */
 	bool is_voter;
 	uint32_t priority;
+	uint8_t cost; /* The cost of placing the volume on the node (RF_EV_PLACEMENT). */
 	/* The node runs, but heartbeats do not pass between it and the local node. */
 	bool is_cut_off;
 	/* The node has no current report, so `condition` shows only its health flags. */

@@ -444,6 +444,17 @@ static void cmd_report(struct script *s)
 		host_event(s->w, &s->w->host[n], &e);
 }
 
+/* Implements "cost N VALUE", which gives all running nodes the cost of placement on node N. */
+static void cmd_cost(struct script *s)
+{
+	struct rf_event e = {.kind = RF_EV_PLACEMENT,
+			     .placement.node = parse_host(s, next_word(s, "a node"))->id};
+
+	e.placement.cost = (uint8_t)atoi(next_word(s, "a cost"));
+	for (uint32_t n = 1; n <= s->w->super.id.nodes; n++)
+		host_event(s->w, &s->w->host[n], &e);
+}
+
 /* Implements "impair N KIND on|off". */
 static void cmd_impair(struct script *s)
 {
@@ -665,6 +676,7 @@ static const struct {
 	{"health", cmd_health},
 	{"impair", cmd_impair},
 	{"report", cmd_report},
+	{"cost", cmd_cost},
 	{"abstain", cmd_abstain},
 	{"writes-by", cmd_writes_by},
 	{"fence", cmd_fence},
