@@ -121,7 +121,7 @@ static int backend_handle_admin(void *ctx, uint32_t verb, uint32_t volume, uint3
 		break;
 	case RF_CTL_PAUSE:
 	case RF_CTL_RESUME:
-		return rf_pause_set(d, verb == RF_CTL_PAUSE);
+		return rf_pause_serve(d, verb, node);
 	default:
 		return -EINVAL;
 	}

@@ -29,6 +29,7 @@ static void send_daemon(struct rf_value_writer *w, const struct daemon *d)
 				    .pid = (uint32_t)getpid(),
 				    .uptime_ms = get_uptime_ms(d),
 				    .paused_unix_ns = d->pause.since_unix_ns,
+				    .drained_unix_ns = d->pause.drained_unix_ns,
 				    .is_memory_locked = d->memory_locked,
 				    .is_realtime = d->realtime,
 				    .disk_access = rf_loop_engine_name(d->loop),

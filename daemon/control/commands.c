@@ -187,9 +187,13 @@ static void serve_run_or_session(struct rf_control *c, struct client *k,
 
 static void serve_pause(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
 {
-	int r = c->ops.admin(c->ops.ctx, q->verb, 0, 0);
+	int r = c->ops.admin(c->ops.ctx, q->verb, 0, q->node);
 
-	if (r < 0)
+	if (r == -EBUSY)
+		rf_client_send_done(k, RF_EXIT_NO, "%s",
+				    "This host stays paused, because it is drained. Run "
+				    "`ringfence admit`.");
+	else if (r < 0)
 		rf_client_send_done(k, RF_EXIT_IO,
 				    "This node is now %s, but the change will not survive a "
 				    "daemon restart. Failed to update the pause file in the "

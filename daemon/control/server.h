@@ -125,7 +125,7 @@ struct rf_control_ops {
 	 * Execute an administrative request. Returns 0 or -errno. For RESIGN and HANDOVER, an
 	 * error means that the request was refused. PAUSE and RESUME always take effect. For
 	 * them, an error means that the new state was not saved and will not survive a daemon
-	 * restart.
+	 * restart. The exception is -EBUSY, with which a drained node refuses to resume.
 	 */
 	int (*admin)(void *ctx, uint32_t verb, uint32_t volume, uint32_t node);
 	/*

@@ -15,7 +15,8 @@ struct rf_daemon_facts {
 	bool has_started; /* False while the daemon waits for its quorum disks. */
 	uint32_t pid;
 	int64_t uptime_ms;
-	uint64_t paused_unix_ns; /* Time at which campaigning was paused; 0 = not paused. */
+	uint64_t paused_unix_ns;  /* Time at which campaigning was paused; 0 = not paused. */
+	uint64_t drained_unix_ns; /* Time at which the host was drained; 0 = not drained. */
 	bool is_memory_locked, is_realtime;
 	const char *disk_access;
 	struct rf_watchdog_status watchdog;

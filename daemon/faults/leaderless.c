@@ -85,7 +85,8 @@ static const char *fixed_reason_text(enum rf_wait_reason why)
 	case RF_WAIT_LEAVING:
 		return "ringfenced is shutting down on this host.";
 	case RF_WAIT_PAUSED:
-		return "This node is paused. Run `ringfence resume` to let it campaign.";
+		return "This node is paused. Run `ringfence resume`, or `ringfence admit` "
+		       "after a drain.";
 	case RF_WAIT_UNHEALTHY:
 		return "This node does not campaign for leadership because its health command "
 		       "fails. Run the `command` of the [health] section manually to find the "
@@ -151,7 +152,8 @@ static const char *find_pool_reason_text(enum rf_wait_reason why)
 {
 	switch (why) {
 	case RF_WAIT_PAUSED:
-		return "This node is paused. Run `ringfence resume` to let it rejoin.";
+		return "This node is paused. Run `ringfence resume`, or `ringfence admit` "
+		       "after a drain.";
 	case RF_WAIT_VOTES:
 	case RF_WAIT_ELECTION:
 	case RF_WAIT_HOLDOFF:

@@ -41,7 +41,8 @@ static enum rf_obstacle find_volume_obstacle(const struct volume_state *m,
 	if (rf_is_pool(m->area_state) && m->role != RF_ROLE_ACTIVE)
 		return RF_OBSTACLE_NO_LEASE;
 	if (self->paused)
-		return RF_OBSTACLE_PAUSED;
+		return m->area_state->daemon->pause.drained_unix_ns ? RF_OBSTACLE_DRAINED
+								    : RF_OBSTACLE_PAUSED;
 	if (self->health & RF_HEALTH_BARRED)
 		return rf_obstacle_from_health(self->health &
 					       (RF_HEALTH_BARRED | RF_HEALTH_SERVICE_LINK));

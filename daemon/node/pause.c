@@ -8,6 +8,7 @@
 
 #include "daemon.h"
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/drain.h"
 #include "daemon/lib/log/log.h"
 #include "pause.h"
 
@@ -62,6 +63,8 @@ void rf_pause_open(struct daemon *d, const char *socket)
 	if (n < 0 || (size_t)n >= sizeof(d->pause.path))
 		d->pause.path[0] = 0;
 	d->pause.since_unix_ns = read_pause_marker(d->pause.path);
+	rf_drain_get_path(d->pause.drain_path, sizeof(d->pause.drain_path), socket);
+	d->pause.drained_unix_ns = read_pause_marker(d->pause.drain_path);
 }
 
 static void dispatch_pause_event(struct daemon *d, bool paused)
@@ -83,15 +86,37 @@ int rf_pause_set(struct daemon *d, bool paused)
 		d->pause.since_unix_ns = rf_unix_ns();
 	for (uint32_t i = 0; !paused && i < d->config.volumes; i++)
 		d->volume_state[i].takeover.failure = RF_OBSTACLE_NONE;
-	dispatch_pause_event(d, paused);
+	dispatch_pause_event(d, paused || d->pause.drained_unix_ns);
 	return rc;
+}
+
+int rf_pause_serve(struct daemon *d, uint32_t verb, uint32_t flags)
+{
+	int rc;
+
+	if (flags == RF_CTL_DRAIN && verb == RF_CTL_PAUSE) {
+		d->pause.drained_unix_ns = d->pause.drained_unix_ns ?: rf_unix_ns();
+		dispatch_pause_event(d, true);
+		return 0;
+	}
+	if (flags == RF_CTL_DRAIN)
+		d->pause.drained_unix_ns = 0;
+	rc = rf_pause_set(d, verb == RF_CTL_PAUSE);
+	return verb == RF_CTL_RESUME && d->pause.drained_unix_ns ? -EBUSY : rc;
 }
 
 void rf_pause_restore(struct daemon *d)
 {
-	if (!d->pause.since_unix_ns)
+	/* A command may have changed the file before the control socket existed. */
+	d->pause.drained_unix_ns = read_pause_marker(d->pause.drain_path);
+	if (d->pause.drained_unix_ns)
+		rf_log(RF_LOG_WARNING, "This host is drained and takes over no volume. Run "
+				       "`ringfence admit` to end that.");
+	else if (d->pause.since_unix_ns)
+		rf_log(RF_LOG_WARNING,
+		       "This node was paused before the daemon restarted and does not "
+		       "campaign. Run `ringfence resume` to end the pause.");
+	else
 		return;
-	rf_log(RF_LOG_WARNING, "This node was paused before the daemon restarted and does not "
-			       "campaign. Run `ringfence resume` to end the pause.");
 	dispatch_pause_event(d, true);
 }

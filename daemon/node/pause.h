@@ -4,7 +4,7 @@
  * upgrade or a crash must not let a node campaign that an administrator has paused.
  *
  * The marker file is next to the control socket, on tmpfs, so creating it never waits for a
- * disk. To exclude a node across reboots, the administrator sets its priority to 0.
+ * disk. A drain also outlasts a boot, so the command writes its file (drain.h).
  */
 #ifndef RF_DAEMON_NODE_PAUSE_H
 #define RF_DAEMON_NODE_PAUSE_H
@@ -24,8 +24,10 @@ void rf_pause_open(struct daemon *daemon, const char *socket);
  * a daemon restart.
  */
 int rf_pause_set(struct daemon *daemon, bool paused);
+/* Serve RF_CTL_PAUSE or RF_CTL_RESUME. Returns -EBUSY if a drain keeps the node paused. */
+int rf_pause_serve(struct daemon *daemon, uint32_t verb, uint32_t flags);
 /*
- * Pause this node in all areas if the pause marker file existed at startup. Call this just
+ * Pause this node in all areas if it was paused or drained before the start. Call this just
  * before the event loop starts.
  */
 void rf_pause_restore(struct daemon *daemon);

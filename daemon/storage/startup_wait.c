@@ -313,7 +313,8 @@ static void send_startup_daemon(const struct startup_wait *w, rf_control_row_fn 
 	const struct rf_daemon_facts f = {
 		.pid = (uint32_t)getpid(),
 		.uptime_ms = (int64_t)((rf_boot_ns() - d->started_ns) / 1000000),
-		.paused_unix_ns = d->pause.since_unix_ns};
+		.paused_unix_ns = d->pause.since_unix_ns,
+		.drained_unix_ns = d->pause.drained_unix_ns};
 	struct rf_value_writer writer;
 
 	rf_values_init(&writer, row, client);
@@ -365,8 +366,7 @@ static bool startup_send_cluster(void *ctx, uint32_t step, rf_control_row_fn row
 static int startup_handle_admin(void *ctx, uint32_t verb, uint32_t volume, uint32_t node)
 {
 	(void)volume;
-	(void)node;
-	return rf_pause_set(((struct startup_wait *)ctx)->daemon, verb == RF_CTL_PAUSE);
+	return rf_pause_serve(((struct startup_wait *)ctx)->daemon, verb, node);
 }
 
 static uint32_t reject_while_waiting(void *ctx, char text[RF_CTL_TEXT_BYTES])

@@ -188,7 +188,9 @@ static void operator_settings(void **state)
 	     "This node does not campaign for leadership because its health command fails. "
 	     "Run the `command` of the [health] section manually to find the cause.");
 	c->admin.is_paused = true;
-	says(c, "paused", "This node is paused. Run `ringfence resume` to let it campaign.");
+	says(c, "paused",
+	     "This node is paused. Run `ringfence resume`, or `ringfence admit` after a "
+	     "drain.");
 	c->admin.is_leaving = true;
 	says(c, "leaving", "ringfenced is shutting down on this host.");
 	c->admin.is_halted = true;

@@ -113,6 +113,7 @@ static void decode_daemon(struct status_daemon *d, const struct status_object *o
 	d->loop_delay_max_us = (uint32_t)get_number(o, "loop_delay_max_us");
 	d->watchdog = (uint32_t)get_number(o, "watchdog");
 	d->paused_unix_ns = get_number(o, "paused_unix_ms") * MS_NS;
+	d->drained_unix_ns = get_number(o, "drained_unix_ms") * MS_NS;
 	d->log_lost = get_number(o, "log_lines_lost");
 	d->memory_locked = get_number(o, "memory_locked");
 	d->realtime = get_number(o, "realtime");

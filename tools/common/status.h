@@ -20,7 +20,7 @@ struct status_object {
 struct status_daemon {
 	uint32_t pid, loop_delay_max_us;
 	char release[32];
-	uint64_t paused_unix_ns, log_lost;
+	uint64_t paused_unix_ns, drained_unix_ns, log_lost;
 	bool memory_locked, realtime, threads;
 	uint32_t watchdog; /* RF_CTL_WATCHDOG_* */
 	char watchdog_text[RF_CTL_TEXT_BYTES], watchdog_last[RF_CTL_TEXT_BYTES];

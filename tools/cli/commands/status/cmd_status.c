@@ -4,12 +4,16 @@
  * continuously.
  */
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/drain.h"
+#include "tools/cli/lib/hosts/hosts.h"
 #include "daemon/lib/format/last_run.h"
 #include "daemon/lib/status/fault_table.h"
 #include "tools/cli/output.h"
@@ -139,6 +143,21 @@ static void print_watchdog_notes(const struct status_daemon *d)
 		printf("reset by watchdog: %s\n", d->watchdog_last);
 }
 
+static void print_drained_note(const struct status_daemon *d)
+{
+	struct json_object *at = json_object_new_int64((int64_t)(d->drained_unix_ns / 1000000));
+	char text[32], path[PATH_MAX], *by;
+
+	rf_drain_get_path(path, sizeof(path), tool.socket);
+	by = hosts_read_file(path);
+	printf("drained since %s%s%.*s. This host takes over no volume until `ringfence "
+	       "admit`.\n",
+	       out_value(at, OUT_TIME, text, sizeof(text)), by ? " by " : "",
+	       by ? (int)strcspn(by, "\n") : 0, by ?: "");
+	free(by);
+	json_object_put(at);
+}
+
 static void print_paused_note(const struct status_daemon *d)
 {
 	struct json_object *at = json_object_new_int64((int64_t)(d->paused_unix_ns / 1000000));
@@ -219,7 +238,9 @@ static void print_status_notes(const struct control_status *s)
 	for (i = 0; i < s->standbys; i++)
 		print_standby_note(&s->standby[i]);
 	print_key_notes(s);
-	if (s->daemon.paused_unix_ns)
+	if (s->daemon.drained_unix_ns)
+		print_drained_note(&s->daemon);
+	else if (s->daemon.paused_unix_ns)
 		print_paused_note(&s->daemon);
 	print_watchdog_notes(&s->daemon);
 	if (s->daemon.threads)
