@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Reads, validates, prints and edits the file that defines a service. See
- * ringfence-service.conf(5). No function here depends on the state of this host, so all hosts
- * get the same result from the same text.
+ * ringfence-service.conf(5). The validation does not depend on the state of this host, so all
+ * hosts get the same result from the same text.
  */
 #ifndef RF_DAEMON_SERVICE_DEFINITION_H
 #define RF_DAEMON_SERVICE_DEFINITION_H
@@ -21,7 +21,8 @@
 /* The units of the service NAME can start only while NAME/ready exists in this directory. */
 #define RF_SERVICES_RUN_DIR "/run/ringfence-services"
 
-#define RF_SERVICE_ITEMS_MAX 16u /* Limits each list, except for `id`. */
+#define RF_SERVICE_ITEMS_MAX 16u /* Limits each list that has no limit of its own. */
+#define RF_SERVICE_UNITS_MAX 24u /* Limits `unit`, and also `job`. */
 #define RF_SERVICE_IDS_MAX 32u
 #define RF_SERVICE_UNIT_BYTES 256u
 #define RF_SERVICE_PATH_BYTES 256u
@@ -76,11 +77,16 @@ struct rf_service {
 
 	unsigned addresses, gateways; /* Without a gateway, only the link is tested. */
 	struct rf_service_address address[RF_SERVICE_ITEMS_MAX], gateway[RF_SERVICE_ITEMS_MAX];
-	char interface[IF_NAMESIZE];
+	/*
+	 * The hosts may have different names for the interface. The functions that load a
+	 * service set `interface` to the first name that exists on this host.
+	 */
+	unsigned interface_names;
+	char interface_name[RF_SERVICE_ITEMS_MAX][IF_NAMESIZE], interface[IF_NAMESIZE];
 
 	unsigned units, jobs; /* The names include their suffix. Each job is a timer. */
-	char unit[RF_SERVICE_ITEMS_MAX][RF_SERVICE_UNIT_BYTES];
-	char job[RF_SERVICE_ITEMS_MAX][RF_SERVICE_UNIT_BYTES];
+	char unit[RF_SERVICE_UNITS_MAX][RF_SERVICE_UNIT_BYTES];
+	char job[RF_SERVICE_UNITS_MAX][RF_SERVICE_UNIT_BYTES];
 
 	char profile[RF_NAME_BYTES];
 	/* These shell commands replace those of the profile. "none" disables a command. */
@@ -115,7 +121,7 @@ int rf_service_set(struct rf_service *s, const char *key, const char *value,
 		   char error[RF_SERVICE_ERROR_BYTES]);
 /* Checks the keys against each other. Call it after the last rf_service_set(). */
 int rf_service_validate(struct rf_service *s, char error[RF_SERVICE_ERROR_BYTES]);
-/* Fails if two services claim the same unit, address, device or directory. */
+/* Fails if two services claim the same address, device or directory. */
 int rf_service_check_conflict(const struct rf_service *s, const struct rf_service *other,
 			      char error[RF_SERVICE_ERROR_BYTES]);
 
@@ -135,6 +141,17 @@ int rf_service_edit(char **text, const char *assignment, char error[RF_SERVICE_E
 /* Stores the path of the block device of a mount. Without an LV, that is /dev/GROUP. */
 void rf_service_mount_device(const struct rf_service *s, const struct rf_service_mount *m,
 			     char device[2 * RF_SERVICE_PATH_BYTES]);
+
+/* Returns true if `path` is `directory` or is below it. */
+bool rf_path_is_within(const char *path, const char *directory);
+/* Returns true if a mount on `directory` would hide files that the host needs. */
+bool rf_path_hides_system(const char *directory);
+/* Returns true for a socket, timer or path unit. */
+bool rf_unit_is_activator(const char *unit);
+/* Returns true for a unit that must start before a service, and so cannot be a part of it. */
+bool rf_unit_is_infrastructure(const char *unit);
+/* Returns the name of key number `i` of the file, or NULL after the last. */
+const char *rf_service_key_name(unsigned i);
 
 /* Describes what is in force for one service of this host. */
 struct rf_service_entry {
@@ -170,6 +187,9 @@ int rf_service_load(struct rf_service *s, const char *name, char error[RF_SERVIC
 int rf_service_read(const char *name, char **text, char error[RF_SERVICE_ERROR_BYTES]);
 /* Validates `text`, and atomically makes it the file and the last valid version. */
 int rf_service_store(const char *name, const char *text, char error[RF_SERVICE_ERROR_BYTES]);
+/* Makes the checks of rf_service_store(), also against the other services, and fills `s`. */
+int rf_service_check(struct rf_service *s, const char *name, const char *text,
+		     const char *origin, char error[RF_SERVICE_ERROR_BYTES]);
 /* Deletes the file and the last valid version. */
 int rf_service_delete(const char *name, char error[RF_SERVICE_ERROR_BYTES]);
 
