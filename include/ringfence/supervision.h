@@ -28,7 +28,8 @@
 #define RF_SUPERVISE_INTERVAL_MS 1000u
 /* After this silence of the supervisor, the daemon treats its services as failed. */
 #define RF_SUPERVISE_SILENCE_MS 30000u
-#define RF_SUPERVISE_SERVICES_MAX 256u
+/* A daemon accepts this many more services than it has volumes. */
+#define RF_SUPERVISE_SPARE_SERVICES 32u
 #define RF_SUPERVISE_TEXT_BYTES 320u
 #define RF_SUPERVISE_FILES_MAX 16u
 
@@ -59,6 +60,8 @@ enum rf_run_problem {
 	RF_PROBLEM_STOP,    /* A unit or a step has failed to stop. */
 	RF_PROBLEM_SILENT,  /* The supervisor does not report. Only the daemon sets this value.
 			     */
+	RF_PROBLEM_RECORDS, /* The wanted state is unreadable. Only the daemon sets this value.
+			     */
 	RF_PROBLEMS
 };
 
@@ -72,6 +75,11 @@ enum rf_run_finding {
 	RF_FINDING_CONFIG_TEST,
 	/* On a standby: the address does not answer, or does not belong to the leader. */
 	RF_FINDING_PROBE,
+	/* Only the daemon sets the remaining values. */
+	RF_FINDING_SILENT,
+	RF_FINDING_STOPPING, /* A part of the service has outlived a leadership. */
+	RF_FINDING_OTHER_DEFINITION,
+	RF_FINDING_OTHER_FILES,
 	RF_FINDINGS
 };
 
@@ -86,6 +94,7 @@ enum rf_run_finding {
 #define RF_REPORT_NO_GATEWAY 0x20u
 #define RF_REPORT_NO_LINK 0x40u  /* In addition, `interface` has no link or does not exist. */
 #define RF_REPORT_FAILBACK 0x80u /* The service file enables `failback`. */
+#define RF_REPORT_PINNED 0x100u  /* The key `failover` excludes a move after a failed unit. */
 
 /* All times are on the boot clock. Each text consists of complete sentences. */
 struct rf_service_report {
@@ -96,6 +105,7 @@ struct rf_service_report {
 	 */
 	__u64 deadline_ns;
 	__u64 serial;     /* rf_service_orders.serial of the orders that the state reflects. */
+	__u64 links;      /* Identifies the interfaces of this host (rf_probe_get_links()). */
 	__u32 definition; /* The digest of the definition in force; not 0. */
 	__u32 flags;      /* RF_REPORT_* */
 	__u32 restarts;   /* The number of local restarts after failures in this epoch. */
@@ -104,9 +114,7 @@ struct rf_service_report {
 	__u8 finding;     /* enum rf_run_finding */
 	__u8 files;       /* The number of elements in `file`; 0 = none, or not read yet. */
 	char interface[16]; /* The interface of an address, preferably one without a link. */
-	__u8 mac[6];        /* Its hardware address; all zero = none. */
-	__u8 reserved[2];
-	char unit[256]; /* The unit that has the problem or is awaited, or "". */
+	char unit[256];     /* The unit that has the problem or is awaited, or "". */
 	char text[RF_SUPERVISE_TEXT_BYTES]; /* The problem, or what the state waits for. */
 	char finding_text[RF_SUPERVISE_TEXT_BYTES];
 	char gateway_text[RF_CTL_TEXT_BYTES]; /* Describes RF_REPORT_NO_GATEWAY. */
@@ -141,8 +149,9 @@ struct rf_service_orders {
 	char name[RF_NAME_BYTES];
 	__u64 epoch; /* The epoch in which this host is the active leader, or 0. */
 	/*
-	 * Changes with each `ringfence start`, `stop` and `restart`, even if `wanted` does not.
-	 * A change ends RF_PROBLEM_HALTED and resets the count of restarts.
+	 * Identifies the last `ringfence start`, `stop` or `restart`. A new value ends
+	 * RF_PROBLEM_HALTED and resets the count of restarts. It is 0, which is no new value,
+	 * after a takeover and after a restart of the daemon.
 	 */
 	__u64 serial;
 	__u64 restart_serial; /* The serial of the last `ringfence restart`, or 0. */
@@ -151,9 +160,7 @@ struct rf_service_orders {
 	__u32 suspect_ms;     /* The silence after which a standby takes over. */
 	__u32 leader;         /* The node ID of the leader, or 0. */
 	char leader_host[RF_HOST_BYTES];
-	/* The hardware address of the leader's `interface`; all zero = unknown. */
-	__u8 leader_mac[6];
-	__u8 reserved[2];
+	__u64 leader_links; /* The leader's `links`; 0 = unknown. */
 };
 
 #endif
