@@ -125,10 +125,8 @@ static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 		rf_rivals_on_presence(c, &e->presence);
 		break;
 	case RF_EV_OBSTACLE:
-		rf_readiness_on_report(c, find_volume(c, e->obstacle.volume), e);
-		break;
 	case RF_EV_PLACEMENT:
-		rf_readiness_on_placement(c, find_volume(c, e->placement.volume), e);
+		rf_readiness_on_event(c, v, e);
 		break;
 	case RF_EV_RENAME:
 		handle_rename(c, e);

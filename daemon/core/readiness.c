@@ -8,16 +8,16 @@
 /* These flags can result from one disk or one volume, so a status report overrides them. */
 #define IMPRECISE_FLAGS (RF_HEALTH_WRITE_FAILING | RF_HEALTH_READ_FAILING | RF_HEALTH_FENCE)
 
-void rf_readiness_on_report(const struct rf_core *c, struct volume *v, const struct rf_event *e)
+void rf_readiness_on_event(const struct rf_core *c, struct volume *v, const struct rf_event *e)
 {
-	if (v && e->obstacle.node <= c->nodes && e->obstacle.reported <= RF_OBSTACLE_COUNT)
+	rf_assert(e->kind == RF_EV_OBSTACLE || e->kind == RF_EV_PLACEMENT);
+	if (!v)
+		return;
+	if (e->kind == RF_EV_OBSTACLE && e->obstacle.node <= c->nodes &&
+	    e->obstacle.reported <= RF_OBSTACLE_COUNT)
 		v->readiness.reported[e->obstacle.node] = e->obstacle.reported;
-}
-
-void rf_readiness_on_placement(const struct rf_core *c, struct volume *v,
-			       const struct rf_event *e)
-{
-	if (v && RF_RULE(PREFERRED_FIRST, e->placement.node <= c->nodes))
+	if (RF_RULE(PREFERRED_FIRST, e->kind == RF_EV_PLACEMENT) &&
+	    e->placement.node <= c->nodes)
 		v->readiness.cost[e->placement.node] = e->placement.cost;
 }
 
@@ -117,6 +117,7 @@ static bool is_preferred_candidate(const struct rf_core *c, const struct volume 
 {
 	struct rf_core_peer peer;
 
+	rf_assert(node && node <= c->nodes && node != c->me);
 	rf_core_peer(c, node, &peer);
 	return v->readiness.cost[node] < v->readiness.cost[c->me] &&
 	       peer.incarnation != v->claim.owner_incarnation && rf_peer_is_heard(c, node) &&

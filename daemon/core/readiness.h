@@ -14,12 +14,8 @@ struct readiness {
 	uint8_t cost[RF_NODES_MAX + 1];
 };
 
-/* Handle RF_EV_OBSTACLE. */
-void rf_readiness_on_report(const struct rf_core *c, struct volume *v,
-			    const struct rf_event *e);
-/* Handle RF_EV_PLACEMENT. */
-void rf_readiness_on_placement(const struct rf_core *c, struct volume *v,
-			       const struct rf_event *e);
+/* Handle RF_EV_OBSTACLE and RF_EV_PLACEMENT. */
+void rf_readiness_on_event(const struct rf_core *c, struct volume *v, const struct rf_event *e);
 /* Return the obstacle of a node that is known to be running. */
 enum rf_obstacle rf_readiness_get(const struct rf_core *c, const struct volume *v,
 				  uint32_t node);
