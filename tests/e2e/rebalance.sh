@@ -41,10 +41,11 @@ planned() {
 }
 must 5 "a plan to hand over three" planned
 expect "a plan moves nothing" leads 1 6
-expect_exit 0 tool 1 rebalance
+must 5 "node 2 has the same plan" eval 'tool 2 --json rebalance --dry-run | jq -e ".moves | length == 3"'
+expect_exit 0 tool 2 rebalance
 expect "node 1 has its half" leads 1 3
 expect "node 2 has the other: $(cat "$LAB/out")" leads 2 3
-expect_exit 0 tool 2 rebalance
+expect_exit 0 tool 1 rebalance
 expect "and keeps it" leads 2 3
 
 # Volumes are spread over the best nodes only.

@@ -124,6 +124,7 @@ $(call rf_unit_test,fencer,test_pr_probe.c pr_target.c)
 $(call rf_unit_test,fencer,test_pr_removal.c pr_target.c)
 
 $(call rf_unit_test,cli,test_cli.c)
+$(call rf_unit_test,cli,test_placement.c)
 $(call rf_unit_test,status,test_status_json.c)
 $(call rf_unit_test,cli,test_device_stack.c)
 $(call rf_unit_test,cli,test_service_files.c)

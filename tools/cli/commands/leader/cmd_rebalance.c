@@ -1,27 +1,31 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements `ringfence rebalance`, which evens out the number of volumes that each node leads
- * by handing volumes over from this host to other nodes.
- *
- * Volumes move one at a time. Each goes to a node with the highest priority, and among those to
- * the node that leads the fewest volumes. The cluster status is read again after each handover,
- * because other hosts may be rebalancing at the same time.
+ * Implements `ringfence rebalance`, which spreads the volumes of all areas over the hosts. It
+ * plans once (balance.h), and then moves one volume at a time. Each host computes the same
+ * plan, so the command may run on several hosts at once.
  */
+#include <argz.h>
+#include <stdio.h>
 #include <stdlib.h>
 
+#include "balance.h"
+#include "daemon/service/definition.h"
+#include "move_step.h"
+#include "tools/cli/lib/hosts/hosts.h"
+#include "tools/cli/lib/service/spec.h"
 #include "tools/cli/lib/status/handover.h"
-#include "tools/common/control_client.h"
 #include "tools/cli/output.h"
-#include "tools/common/tool.h"
 
 static bool dry_run;
-static struct handover_timeout timeout;
+static uint32_t timeout_ms;
+static const char *config_path = RF_CONFIG_PATH;
 
 static const struct opt opts[] = {
-	{"dry-run", NULL, "Show the planned handovers without performing them", OPT_DRY_RUN,
+	{"dry-run", NULL, "Show the planned moves without performing them", OPT_DRY_RUN,
 	 &dry_run, NULL},
-	{"timeout", "TIME", "Wait at most TIME for each new leader; default 10s after the stop",
-	 OPT_SEC, &timeout.ms, &timeout.is_given},
+	{"timeout", "TIME", "Wait at most TIME for each step of a move, as `move` does",
+	 OPT_SEC, &timeout_ms, NULL},
+	{"config", "FILE", "Read the list of hosts from FILE", OPT_CONFIG, &config_path, NULL},
 	{0},
 };
 
@@ -32,155 +36,171 @@ static const struct out_col cols[] = {
 	{"MOVED", "moved", OUT_YESNO, 0},
 };
 
-/* A volume stays if its only alternative is a node that the daemon accepts as a last resort. */
-static bool is_ready_node(const struct status_node *n, const struct status_volume *v)
+/* Returns the index of the first volume of a group, which represents that group. */
+static unsigned find_item(const struct control_status *s, const struct status_volume *v)
 {
-	struct handover_check check = {.node = n->node};
+	unsigned i = 0;
 
-	return n->state == RF_SLOT_JOINED && !handover_check(v->name, &check) &&
-	       !check.obstacles;
+	while (!control_is_same_group(v, &s->volume[i]))
+		i++;
+	return i;
 }
 
-/*
- * Returns the number of volumes that node `n` leads. In a dry run, `planned` holds the planned
- * new leader of each volume, or 0 if the volume does not move.
- */
-static unsigned count_led_volumes(const struct control_status *s, const uint32_t *planned,
-				  const struct status_node *n)
+/* A volume stays if its only alternative is a node that the daemon accepts as a last resort. */
+static void describe_item(struct balance_item *item, const struct control_status *s,
+			  const struct status_volume *v)
+{
+	for (uint32_t n = 0; n <= RF_NODES_MAX; n++)
+		item->priority[n] = -1;
+	for (const struct status_node *n = s->node; n < s->node + s->nodes; n++) {
+		struct handover_check check = {.node = n->node};
+
+		if (n->area == v->area && n->state == RF_SLOT_JOINED &&
+		    (n->node == v->owner ||
+		     (!handover_check(v->name, &check) && !check.obstacles)))
+			item->priority[n->node] = n->priority;
+	}
+}
+
+static char *join_names(const char *first, size_t stride, unsigned count)
+{
+	char *list = NULL;
+	size_t bytes = 0;
+
+	for (unsigned i = 0; i < count; i++)
+		if (argz_add(&list, &bytes, first + i * stride))
+			check_alloc(NULL);
+	argz_stringify(list, bytes, ' ');
+	return list ?: check_alloc(strdup(""));
+}
+
+/* Returns the number of entries that it has stored in `placed`. */
+static unsigned describe_services(struct rf_placed_service *placed,
+				  const struct control_status *s,
+				  const struct rf_service_list *list)
 {
 	unsigned count = 0;
 
-	for (unsigned i = 0; i < s->volumes; i++) {
-		const struct status_volume *v = &s->volume[i];
-		uint32_t owner = planned[i] ? planned[i] : v->has_leader ? v->owner : 0;
+	for (const struct rf_service_entry *e = list->entry; e < list->entry + list->count;
+	     e++) {
+		const struct rf_service *d = &e->service;
+		const struct status_volume *v = control_find_volume(s, d->volume);
 
-		count += v->area == n->area && owner == n->node;
+		if (v && !v->is_pool)
+			placed[count++] = (struct rf_placed_service){
+				d->name,
+				join_names(d->prefer[0], sizeof(*d->prefer), d->prefers),
+				join_names(d->apart[0], sizeof(*d->apart), d->aparts),
+				find_item(s, v)};
 	}
 	return count;
 }
 
-/*
- * Returns the node that should take over a volume that this host leads, or NULL if the volume
- * should stay on this host.
- */
-static const struct status_node *choose_rebalance_target(const struct control_status *s,
-							 const uint32_t *planned,
-							 const struct status_volume *v)
+static void name_hosts(struct rf_placement *p, const struct control_status *s)
 {
-	const struct status_node *self = NULL, *best = NULL;
-	unsigned least = 0, size = 0;
+	static struct rf_config config;
 
-	for (unsigned i = 0; i < s->nodes; i++) {
-		const struct status_node *n = &s->node[i];
-		unsigned count;
+	service_load_hosts(&config, config_path);
+	for (const struct status_node *n = s->node; n < s->node + s->nodes; n++)
+		if (*n->host)
+			p->host[n->node] = n->host;
+	for (uint32_t i = 0; i < config.hosts; i++)
+		if (*config.host[i])
+			p->host[i + 1] = config.host[i];
+}
 
-		if (n->area != v->area)
+/* Stores the planned leader at the index of each group's first volume. */
+static void plan_leaders(struct balance *b, const struct control_status *s,
+			 const struct rf_service_list *list)
+{
+	struct balance_item *item = check_alloc(calloc(s->volumes + 1, sizeof(*item)));
+	struct rf_placed_service *placed =
+		check_alloc(calloc(list->count + 1, sizeof(*placed)));
+
+	for (const struct status_volume *v = s->volume; v < s->volume + s->volumes; v++) {
+		const unsigned i = find_item(s, v);
+
+		if (v->is_pool || !s->volume[i].has_leader || item[i].volumes++)
 			continue;
-		if (n->node == s->area[n->area].node) {
-			self = n;
-			continue;
-		}
-		if (best && n->priority < best->priority)
-			continue;
-		count = count_led_volumes(s, planned, n);
-		if ((!best || n->priority > best->priority || count < least) &&
-		    is_ready_node(n, v)) {
-			best = n;
-			least = count;
-		}
+		b->leader[i] = s->volume[i].owner;
+		describe_item(&item[i], s, &s->volume[i]);
 	}
-	if (!self || !best || best->priority < self->priority)
-		return NULL;
-	for (unsigned i = 0; i < s->volumes; i++)
-		size += control_is_same_group(v, &s->volume[i]);
-	return best->priority > self->priority ||
-			       count_led_volumes(s, planned, self) > least + size
-		       ? best
-		       : NULL;
+	b->item = item;
+	b->items = s->volumes;
+	b->placement.service = placed;
+	b->placement.services = describe_services(placed, s, list);
+	name_hosts(&b->placement, s);
+	balance_plan(b);
+	for (unsigned i = 0; i < b->placement.services; i++) {
+		free((char *)placed[i].prefer);
+		free((char *)placed[i].apart);
+	}
+	free(placed);
+	free(item);
 }
 
-static int request_handover(const struct status_volume *v, uint32_t node)
+/* If a move fails, the next one is tried. Returns 0 or the exit code of the last failure. */
+static int execute_plan(const struct balance *b, const struct control_status *s,
+			struct json_object *moves)
 {
-	struct rf_ctl_request request;
-	int rc = control_init_request(&request, RF_CTL_HANDOVER, v->name);
+	int worst = 0;
 
-	request.node = node;
-	handover_set_timeout(&request, timeout);
-	return rc ? rc : control_query(&request, NULL, NULL);
-}
-
-static void add_move_row(struct json_object *moves, const struct status_volume *v,
-			 const struct status_node *to, bool moved)
-{
-	struct json_object *row = out_row(moves);
-
-	out_text(row, "volume", v->name);
-	out_int(row, "to_node", to->node);
-	out_text(row, "to_host", to->host[0] ? to->host : NULL);
-	out_bool(row, "moved", moved);
-}
-
-/*
- * Hands volumes over from this host to nodes that have a higher priority or lead fewer volumes,
- * and adds each move to `moves`. If a handover fails, the daemon's reason is printed and the
- * next volume is tried. Returns 0 or the exit code of the last failure.
- */
-static int rebalance_volumes(struct control_status *s, uint32_t *planned,
-			     struct json_object *moves)
-{
-	unsigned volumes = s->volumes;
-	int worst = 0, rc;
-
-	for (unsigned i = 0; i < volumes && i < s->volumes; i++) {
+	for (unsigned i = 0; i < s->volumes; i++) {
 		const struct status_volume *v = &s->volume[i];
-		const struct status_node *to =
-			v->role == RF_ROLE_ACTIVE && !planned[i] && !v->is_pool
-				? choose_rebalance_target(s, planned, v)
-				: NULL;
+		const uint32_t to = b->leader[i];
+		int rc;
 
-		if (!to)
+		if (!to || to == v->owner)
 			continue;
-		rc = dry_run ? 0 : request_handover(v, to->node);
-		for (unsigned k = 0; k < volumes && k < s->volumes; k++)
-			if (control_is_same_group(v, &s->volume[k])) {
-				add_move_row(moves, &s->volume[k], to, !dry_run && !rc);
-				planned[k] = dry_run ? to->node : 0;
-			}
-		out_note_change(handover_has_begun(rc));
-		worst = rc ? rc : worst;
-		if (dry_run)
-			continue;
-		control_status_free(s);
-		rc = control_get_status(s);
-		if (rc)
-			return rc;
+		rc = dry_run ? 0 : move_step_run(v->name, to, timeout_ms);
+		worst = rc ?: worst;
+		for (const struct status_volume *w = v; w < s->volume + s->volumes; w++) {
+			struct json_object *row;
+
+			if (!control_is_same_group(v, w))
+				continue;
+			row = out_row(moves);
+			out_text(row, "volume", w->name);
+			out_int(row, "to_node", to);
+			out_text(row, "to_host", b->placement.host[to]);
+			out_bool(row, "moved", !dry_run && !rc);
+		}
 	}
 	return worst;
 }
 
+static int rebalance_volumes(const struct control_status *s, const struct rf_service_list *list)
+{
+	struct balance b = {.leader = check_alloc(calloc(s->volumes + 1, sizeof(*b.leader)))};
+	struct json_object *doc = out_doc(), *moves = out_array(doc, "moves");
+	int rc;
+
+	plan_leaders(&b, s, list);
+	rc = execute_plan(&b, s, moves);
+	if (!tool.json && json_object_array_length(moves))
+		out_table(moves, cols, OUT_COLUMN_COUNT(cols));
+	else if (!tool.json)
+		note("No volume moves, because no ready node is preferred or would even out "
+		     "the "
+		     "load. `ringfence status` shows whether the other hosts are ready.");
+	out_end(doc);
+	free(b.leader);
+	return rc;
+}
+
 static int run_rebalance(int argc, char **argv)
 {
-	struct json_object *doc, *moves;
-	struct control_status s;
-	uint32_t *planned;
+	char error[RF_SERVICE_ERROR_BYTES];
+	struct rf_service_list list = {0};
+	struct control_status s = {0};
 	int rc = control_get_status(&s);
 
 	(void)argc;
 	(void)argv;
-	if (rc)
-		return rc;
-	planned = check_alloc(calloc(s.volumes + 1, sizeof(*planned)));
-	doc = out_doc();
-	moves = out_array(doc, "moves");
-	rc = rebalance_volumes(&s, planned, moves);
-	if (!tool.json && json_object_array_length(moves))
-		out_table(moves, cols, OUT_COLUMN_COUNT(cols));
-	else if (!tool.json && !rc)
-		note("No volume moves, because no ready node has a higher priority or would "
-		     "even out the load. `ringfence status` shows whether the other nodes are "
-		     "ready.");
-	out_end(doc);
-	free(planned);
+	if (!rc && rf_service_load_all(&list, 0, error))
+		rc = fail(RF_EXIT_CONFIG, "%s", error);
+	rc = rc ?: rebalance_volumes(&s, &list);
+	rf_service_list_free(&list);
 	control_status_free(&s);
 	return rc;
 }
