@@ -91,7 +91,7 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 		break;
 	case RF_ADMIN_STATE_PUT:
 		if (v)
-			rf_commit_put(c, v, e->admin.data, e->admin.len);
+			rf_commit_put(c, v, e);
 		break;
 	}
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Loads and writes a volume's committed state. This is a small block of data that a leader
- * stores on the quorum disks for all later leaders, and always replaces as a whole.
+ * stores on the quorum disks for all later leaders, and always replaces as a whole. It
+ * consists of a payload and an annex (daemon/lib/format/state_half.h).
  *
  * To commit, the leader writes the state and then reads the other nodes' Paxos ballots, on a
  * majority of the disks. The commit fails if a disk shows a newer epoch. A new leader does the
@@ -50,7 +51,7 @@ static void write_state_to_disk(struct rf_core *c, struct volume *v, uint32_t di
 				  .tag = commit->id,
 				  .data = v->commit.halves +
 					  half * rf_geo_half_bytes(&c->super),
-				  .data_len = RF_RECORD_BYTES + commit->length};
+				  .data_len = commit->half_length};
 
 	rf_assert(commit->writing && !(commit->submitted & DISK_BIT(disk)));
 	rf_assert(io.data_len <= rf_geo_half_bytes(&c->super));
@@ -92,8 +93,7 @@ static void write_state(struct rf_core *c, struct volume *v)
 	struct rf_state s = {.seq = ++commit->id,
 			     .epoch = v->leadership.epoch,
 			     .version = commit->version,
-			     .length_bytes = commit->length,
-			     .payload_crc = rf_crc32c(v->commit.payload, commit->length)};
+			     .length_bytes = commit->length};
 
 	rf_assert(!commit->writing && v->role >= RF_ROLE_LOADING && v->role <= RF_ROLE_ACTIVE);
 	commit->writing = true;
@@ -101,8 +101,10 @@ static void write_state(struct rf_core *c, struct volume *v)
 	for (uint32_t h = 0; h < 2; h++) {
 		uint8_t *at = v->commit.halves + h * rf_geo_half_bytes(&c->super);
 
+		commit->half_length =
+			rf_state_pack(at, rf_geo_half_bytes(&c->super), &s, commit->payload,
+				      commit->annex.data, commit->annex.bytes);
 		rf_state_encode(at, &c->super.id, v->number, c->me, h, &s);
-		memcpy(at + RF_RECORD_BYTES, v->commit.payload, commit->length);
 	}
 	submit_state_writes(c, v);
 }
@@ -133,9 +135,10 @@ void rf_commit_on_written(struct rf_core *c, struct volume *v, const struct disk
 		commit->done |= DISK_BIT(op->disk);
 }
 
-void rf_commit_put(struct rf_core *c, struct volume *v, const uint8_t *data, uint32_t len)
+void rf_commit_put(struct rf_core *c, struct volume *v, const struct rf_event *e)
 {
 	struct commit *commit = &v->commit;
+	const uint32_t len = e->admin.len;
 
 	/*
 	 * A new leader may commit the volume's application state before it is fully active. Its
@@ -143,19 +146,25 @@ void rf_commit_put(struct rf_core *c, struct volume *v, const uint8_t *data, uin
 	 * left unfinished, and must be able to record them as done.
 	 */
 	if (v->role < RF_ROLE_RECONCILING || v->role > RF_ROLE_ACTIVE || commit->writing ||
-	    len > rf_geo_payload_bytes(&c->super) || (len && !data)) {
+	    len > rf_geo_payload_bytes(&c->super) || (len && !e->admin.data) ||
+	    e->admin.annex_len > rf_annex_capacity(&c->super)) {
 		reject_commit(c, v);
 		return;
 	}
-	memcpy(v->commit.payload, data, len);
+	memcpy(v->commit.payload, e->admin.data, len);
 	commit->length = len;
+	if (e->admin.annex_len) {
+		memcpy(commit->annex.data, e->admin.annex, e->admin.annex_len);
+		commit->annex.bytes = e->admin.annex_len;
+	}
 	commit->version++;
 	commit->is_put = true;
 	write_state(c, v);
 }
 
-void rf_commit_init(struct volume *v, uint8_t *payload, uint8_t *halves)
+void rf_commit_init(struct volume *v, uint8_t *payload, uint8_t *annex, uint8_t *halves)
 {
+	v->commit.annex.data = annex;
 	v->commit.payload = payload;
 	v->commit.halves = halves;
 }
@@ -175,6 +184,7 @@ void rf_commit_load(struct volume *v)
 	*commit = (struct commit){.id = commit->id,
 				  .loading = true,
 				  .payload = commit->payload,
+				  .annex.data = commit->annex.data,
 				  .halves = commit->halves};
 	rf_op_reset_read_backoff(v);
 }
@@ -190,6 +200,11 @@ static bool decode_state_half(const struct rf_core *c, const struct volume *v, u
 	       rf_state_payload_is_valid(bytes, rf_geo_half_bytes(&c->super), s);
 }
 
+/*
+ * Take the payload and the annex of a half, each if it is the newest so far. A restarted daemon
+ * takes only the payload that the previous daemon last committed, because a newer version may
+ * exist only on a minority of the disks.
+ */
 static void adopt_half_if_newer(struct rf_core *c, struct volume *v, uint32_t node,
 				uint32_t half, const uint8_t *bytes)
 {
@@ -197,6 +212,10 @@ static void adopt_half_if_newer(struct rf_core *c, struct volume *v, uint32_t no
 	struct rf_state s;
 
 	if (!decode_state_half(c, v, node, half, bytes, &s))
+		return;
+	rf_newest_annex_scan(&commit->annex, node, bytes, &s);
+	if (!commit->loading &&
+	    (node != c->me || s.epoch != v->leadership.epoch || s.version != commit->committed))
 		return;
 	if (node == c->me)
 		commit->id = rf_max_u64(commit->id, s.seq);
@@ -228,22 +247,6 @@ static void record_own_halves(struct rf_core *c, struct volume *v, uint32_t disk
 			commit->own[disk][h] = (struct state_stamp){s.epoch, s.version};
 }
 
-/*
- * After a restart, load the state version that the previous daemon last committed. Ignore a
- * newer version, because it may exist only on a minority of the disks.
- */
-static void restore_committed_half(struct rf_core *c, struct volume *v, uint32_t disk,
-				   const uint8_t *halves)
-{
-	const struct state_stamp *own = v->commit.own[disk];
-
-	for (uint32_t h = 0; h < 2; h++)
-		if (own[h].epoch == v->leadership.epoch &&
-		    own[h].version == v->commit.committed)
-			adopt_half_if_newer(c, v, c->me, h,
-					    halves + h * rf_geo_half_bytes(&c->super));
-}
-
 bool rf_commit_is_restored(const struct volume *v)
 {
 	rf_assert(v->leadership.epoch && !v->commit.loading);
@@ -269,14 +272,13 @@ void rf_commit_on_read(struct rf_core *c, struct volume *v, const struct disk_op
 		return;
 	}
 	record_own_halves(c, v, op->disk, states + 2ull * (c->me - 1) * half);
-	if (c->join.stage == JOIN_RESUME)
-		restore_committed_half(c, v, op->disk, states + 2ull * (c->me - 1) * half);
-	if (!commit->loading)
+	if (!commit->loading && c->join.stage != JOIN_RESUME)
 		return;
 	for (uint32_t j = 1; j <= c->nodes; j++)
 		for (uint32_t h = 0; h < 2; h++)
 			adopt_half_if_newer(c, v, j, h, states + (2ull * (j - 1) + h) * half);
-	commit->done |= DISK_BIT(op->disk);
+	if (commit->loading)
+		commit->done |= DISK_BIT(op->disk);
 }
 
 static void read_states(struct rf_core *c, struct volume *v)
@@ -306,6 +308,8 @@ static void finish_loading(struct rf_core *c, struct volume *v)
 		rf_leadership_on_superseded(c, v);
 		return;
 	}
+	rf_newest_annex_check_loss(&commit->annex, c->nodes, commit->best.epoch,
+				   v->leadership.epoch - 1);
 	commit->version = commit->best.version;
 	commit->is_put = false;
 	commit->id += SEQUENCE_JUMP;

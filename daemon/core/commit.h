@@ -4,6 +4,7 @@
 #define RF_DAEMON_CORE_COMMIT_H
 
 #include "core.h"
+#include "daemon/lib/format/state_half.h"
 
 struct disk_op;
 struct volume;
@@ -44,14 +45,16 @@ struct commit {
 	uint32_t length; /* Number of valid bytes in `payload`. */
 	/* Buffer for the state's data, with a capacity of rf_geo_payload_bytes(). */
 	uint8_t *payload;
+	struct rf_newest_annex annex; /* Is written together with `payload`. */
 	/*
 	 * Write buffer for a commit. It holds two encoded copies of the state, one for each
 	 * on-disk location (half).
 	 */
 	uint8_t *halves;
+	uint32_t half_length; /* Number of valid bytes in each of those copies. */
 };
 
-void rf_commit_init(struct volume *v, uint8_t *payload, uint8_t *halves);
+void rf_commit_init(struct volume *v, uint8_t *payload, uint8_t *annex, uint8_t *halves);
 void rf_commit_restore(struct volume *v, const struct rf_checkpoint_volume *saved);
 /*
  * Return true if the restarted daemon has read back the state that the previous daemon
@@ -61,7 +64,8 @@ bool rf_commit_is_restored(const struct volume *v);
 void rf_commit_load(struct volume *v);
 void rf_commit_on_read(struct rf_core *c, struct volume *v, const struct disk_op *op,
 		       const uint8_t *states);
-void rf_commit_put(struct rf_core *c, struct volume *v, const uint8_t *data, uint32_t len);
+/* Commits the state of an RF_ADMIN_STATE_PUT event. */
+void rf_commit_put(struct rf_core *c, struct volume *v, const struct rf_event *e);
 void rf_commit_on_written(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			  const uint8_t *region);
 void rf_commit_abort(struct rf_core *c, struct volume *v);

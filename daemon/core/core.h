@@ -279,6 +279,9 @@ struct rf_event {
 			uint32_t verb, volume, node;
 			const uint8_t *data;
 			uint32_t len;
+			/* For RF_ADMIN_STATE_PUT, a length of 0 keeps the current annex. */
+			uint32_t annex_len;
+			const uint8_t *annex;
 		} admin;
 		struct {
 			bool is_healthy;
@@ -659,8 +662,8 @@ struct rf_core_volume {
 	 * (the reconcile hook). After a failed commit, this is the data that the leader tried
 	 * to write.
 	 */
-	uint32_t state_bytes;
-	const uint8_t *state;
+	uint32_t state_bytes, annex_bytes;
+	const uint8_t *state, *annex;
 };
 
 struct rf_core_peer {

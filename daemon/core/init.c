@@ -49,7 +49,7 @@ struct layout {
 	 * Each volume has a block of `volume_bytes` bytes. These offsets are relative to that
 	 * block.
 	 */
-	size_t exclusions, declarations, payload, halves, volume_bytes;
+	size_t exclusions, declarations, payload, annex, halves, volume_bytes;
 	/* Total size in bytes of the memory block for struct rf_core and all its arrays. */
 	size_t bytes;
 };
@@ -72,6 +72,7 @@ static struct layout plan_layout(const struct rf_core_config *cfg)
 	l.exclusions = reserve_bytes(&l.volume_bytes, nodes * sizeof(struct node_exclusion));
 	l.declarations = reserve_bytes(&l.volume_bytes, nodes * sizeof(struct declaration));
 	l.payload = reserve_bytes(&l.volume_bytes, half);
+	l.annex = reserve_bytes(&l.volume_bytes, rf_annex_capacity(s));
 	l.halves = reserve_bytes(&l.volume_bytes, 2 * half);
 
 	reserve_bytes(&l.bytes, sizeof(struct rf_core));
@@ -122,7 +123,7 @@ static void init_core_volumes(struct rf_core *c, uint8_t *base, const struct lay
 		rf_detector_init(v);
 		rf_declaration_init(c, v, (void *)(block + l->declarations));
 		rf_exclusion_init(v, (void *)(block + l->exclusions));
-		rf_commit_init(v, block + l->payload, block + l->halves);
+		rf_commit_init(v, block + l->payload, block + l->annex, block + l->halves);
 		block += l->volume_bytes;
 	}
 	rf_assert(block == base + l->bytes);

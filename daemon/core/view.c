@@ -115,6 +115,8 @@ void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_vol
 		.backs_off = v->holdoff.failures && c->now < v->holdoff.until_ns,
 		.state = v->commit.payload,
 		.state_bytes = v->commit.length,
+		.annex = v->commit.annex.data,
+		.annex_bytes = v->commit.annex.bytes,
 	};
 	out->is_leader_open = out->has_leader &&
 			      rf_declaration_of_leader(c, v, &out->leader_fence) &&

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/format/state_half.h"
 #include "daemon/lib/format/signature.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/log/log.h"

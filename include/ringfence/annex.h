@@ -14,8 +14,8 @@
 
 #include <linux/types.h>
 
-#define RF_ANNEX_HEAD_BYTES 408u
-#define RF_ANNEX_MAX 32768u
+#include "limits.h"
+
 #define RF_ANNEX_VERSION 1u
 /* A leader stores this byte as the whole annex if the newest annex may be unreadable. */
 #define RF_ANNEX_LOST 0xffu
@@ -36,6 +36,15 @@ enum rf_service_action {
 	RF_ACTION_FAILOVER_TEST = 6,
 	RF_ACTION_LAST = 6,
 };
+
+/* The argument of RF_CTL_SERVICE, which is also sent to the leader. */
+struct rf_service_request {
+	__le64 id; /* A random, nonzero number, which is the same in each repetition. */
+	__u8 action;
+	char service[RF_NAME_BYTES]; /* "" = the whole volume, which is invalid for a stop. */
+	char user[RF_SERVICE_USER_BYTES];
+	char reason[RF_SERVICE_REASON_BYTES];
+} __attribute__((packed));
 
 struct rf_disk_annex {
 	__u8 version;

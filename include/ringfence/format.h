@@ -539,7 +539,10 @@ struct rf_disk_state {
 	__le64 version;
 	__le32 length_bytes;
 	__le32 payload_crc; /* CRC32C of the payload's length_bytes bytes. */
-	__u8 reserved[420];
+	__le32 annex_bytes; /* Length of the annex (ringfence/annex.h); 0 = none. */
+	__le32 annex_crc;   /* CRC32C of the part of the annex that follows the payload. */
+	__u8 reserved[4];
+	__u8 annex[RF_ANNEX_HEAD_BYTES];
 	__le32 crc;
 } __attribute__((packed));
 

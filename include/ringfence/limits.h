@@ -23,6 +23,9 @@
  * which is the distance between two records.
  */
 #define RF_STATE_STRIDES_MAX 64u
+/* The part of a committed state's annex that lies in the state record, and its largest size. */
+#define RF_ANNEX_HEAD_BYTES 408u
+#define RF_ANNEX_MAX 32768u
 
 #define RF_LOCK_NAME_BYTES 128u /* Maximum size of a lock's name, including the NUL. */
 #define RF_LOCK_RECORD_BYTES RF_STRIDE_MIN

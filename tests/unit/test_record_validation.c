@@ -3,6 +3,7 @@
  * Tests records that have a valid checksum but unusual content. Invalid field values must be
  * rejected, and valid boundary values must be accepted.
  */
+#include "daemon/lib/format/state_half.h"
 #include "daemon/lib/format/names.h"
 #include "records.h"
 #include "ringfence/control.h"

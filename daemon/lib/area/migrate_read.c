@@ -17,15 +17,23 @@ static uint32_t write_store_record(struct rf_store *s, uint32_t disks, struct rf
 	const struct record r = record_locate(&s->super, at.kind, at.volume, at.index, at.part);
 	uint8_t *buf = rf_store_alloc_buffer(r.capacity_bytes);
 	uint32_t good = 0;
+	struct rf_state record;
 
 	if (!buf)
 		return 0;
+	if (state) {
+		record = (struct rf_state){.seq = 2,
+					   .epoch = state->epoch,
+					   .version = state->version,
+					   .length_bytes = state->bytes};
+		rf_state_pack(buf, r.capacity_bytes, &record, state->payload, state->annex.data,
+			      state->annex.bytes);
+		decoded = &record;
+	}
 	if (at.kind == RF_KIND_LOCKS)
 		rf_lock_record_init(buf, &s->super.id, at.volume, at.index, 0);
 	else
 		rf_record_encode(buf, &s->super.id, at, decoded);
-	if (state && state->bytes)
-		memcpy(buf + RF_RECORD_BYTES, state->payload, state->bytes);
 	rf_for_each_disk (s, disks, d)
 		good |= (uint32_t)s->write(s, d, r.offset_bytes, buf, r.capacity_bytes) << d;
 	free(buf);
@@ -41,15 +49,9 @@ uint32_t rf_store_put(struct rf_store *s, uint32_t disks, struct rf_record_id at
 uint32_t rf_store_put_state(struct rf_store *s, uint32_t disks, struct rf_record_id at,
 			    const struct rf_newest_state *state)
 {
-	const struct rf_state record = {.seq = 2,
-					.epoch = state->epoch,
-					.version = state->version,
-					.length_bytes = state->bytes,
-					.payload_crc = rf_crc32c(state->payload, state->bytes)};
-
 	return state->bytes > rf_geo_payload_bytes(&s->super)
 		       ? 0
-		       : write_store_record(s, disks, at, &record, state);
+		       : write_store_record(s, disks, at, NULL, state);
 }
 
 static bool read_old_claim_region(struct rf_store *s, uint32_t disk, uint32_t volume,
@@ -152,7 +154,8 @@ bool rf_migrate_read_volume(struct rf_store *from, uint32_t disks, const uint8_t
 	struct highest_epochs highest = {0};
 	uint32_t good = 0;
 
-	*out = (struct rf_migrated_state){.state.payload = calloc(1, rf_geo_payload_bytes(s))};
+	*out = (struct rf_migrated_state){0};
+	rf_newest_state_alloc(&out->state, s);
 	rf_for_each_disk (from, disks, d)
 		if (out->state.payload && read_old_claim_region(from, d, volume, buf) &&
 		    find_highest_epoch(&s->id, buf, volume, new_area_id, &highest))
@@ -165,6 +168,10 @@ bool rf_migrate_read_volume(struct rf_store *from, uint32_t disks, const uint8_t
 			good &= ~(1u << d);
 	}
 	free(buf);
+	/* The new area has no unreadable half, so its state must carry the loss. */
+	if (good && rf_newest_annex_check_loss(&out->state.annex, s->id.nodes, out->state.epoch,
+					       highest.claimed))
+		out->state.epoch = MAX(out->state.epoch, 1);
 	out->epoch = highest.claimed;
 	if (rf_super_is_pool(s) && highest.opened == out->epoch &&
 	    !RF_RULE(MIGRATE_IDLE, highest.released != out->epoch))

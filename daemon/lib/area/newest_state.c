@@ -1,8 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Selects the newest committed state of a volume from its state records. See newest_state.h. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "newest_state.h"
+
+void *rf_newest_state_alloc(struct rf_newest_state *n, const struct rf_super *super)
+{
+	const uint32_t payload_bytes = rf_geo_payload_bytes(super);
+
+	*n = (struct rf_newest_state){
+		.payload = calloc(1, payload_bytes + rf_annex_capacity(super))};
+	n->annex.data = n->payload ? n->payload + payload_bytes : NULL;
+	return n->payload;
+}
 
 void rf_newest_state_scan_half(struct rf_newest_state *n, const struct rf_super *super,
 			       uint32_t volume, uint32_t node, uint32_t half,
@@ -11,8 +22,10 @@ void rf_newest_state_scan_half(struct rf_newest_state *n, const struct rf_super 
 	struct rf_state s;
 
 	if (rf_state_decode(bytes, &super->id, volume, node, half, &s) != RF_RECORD_OK ||
-	    !rf_state_payload_is_valid(bytes, rf_geo_half_bytes(super), &s) || !s.epoch)
+	    !rf_state_payload_is_valid(bytes, rf_geo_half_bytes(super), &s))
 		return;
+	if (n->annex.data)
+		rf_newest_annex_scan(&n->annex, node, bytes, &s);
 	if (s.epoch < n->epoch || (s.epoch == n->epoch && s.version <= n->version))
 		return;
 	n->epoch = s.epoch;

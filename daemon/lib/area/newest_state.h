@@ -9,7 +9,7 @@
 #ifndef RF_DAEMON_LIB_AREA_NEWEST_STATE_H
 #define RF_DAEMON_LIB_AREA_NEWEST_STATE_H
 
-#include "daemon/lib/format/codec.h"
+#include "daemon/lib/format/state_half.h"
 
 struct rf_newest_state {
 	/* The epoch and version of the state, or 0 if no state was ever committed. */
@@ -20,7 +20,14 @@ struct rf_newest_state {
 	 * The caller allocates rf_geo_payload_bytes() bytes for this buffer.
 	 */
 	uint8_t *payload;
+	struct rf_newest_annex annex; /* Is not collected if annex.data is NULL. */
 };
+
+/*
+ * Initializes `newest` with buffers for the payload and the annex, which free(newest->payload)
+ * releases. Returns the payload's buffer, or NULL if memory is exhausted.
+ */
+void *rf_newest_state_alloc(struct rf_newest_state *newest, const struct rf_super *super);
 
 /*
  * Replaces `newest` with the committed state in one state record, if that state is newer. A

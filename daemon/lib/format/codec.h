@@ -161,7 +161,8 @@ struct rf_ballot {
 
 struct rf_state {
 	uint64_t seq, epoch, version;
-	uint32_t length_bytes, payload_crc;
+	uint32_t length_bytes, payload_crc, annex_bytes, annex_crc;
+	uint8_t annex[RF_ANNEX_HEAD_BYTES];
 };
 
 struct rf_history {
@@ -244,7 +245,7 @@ RF_CODEC(ballot, rf_ballot, RF_AT(RF_KIND_BALLOT, volume, node, 0), uint32_t vol
 	 uint32_t node)
 /*
  * rf_state_encode() and rf_state_decode() handle only the fixed-size part of a state record.
- * Use rf_state_payload_is_valid() to check the data that follows it on disk.
+ * state_half.h handles the data that follows it on disk.
  */
 RF_CODEC(state, rf_state, RF_AT(RF_KIND_STATE, volume, node, half), uint32_t volume,
 	 uint32_t node, uint32_t half)
@@ -254,13 +255,6 @@ RF_CODEC(state, rf_state, RF_AT(RF_KIND_STATE, volume, node, half), uint32_t vol
  */
 RF_CODEC(history, rf_history, RF_AT(RF_KIND_HISTORY, volume, index, 0), uint32_t volume,
 	 uint32_t index)
-
-/*
- * Returns true if the data that a leader committed matches the length and checksum in its state
- * record. `half` is the buffer that was read from disk, with the record followed by the data.
- * `s` is the decoded record.
- */
-bool rf_state_payload_is_valid(const void *half, size_t half_bytes, const struct rf_state *s);
 
 /* The rf_geo_*() functions return sizes, or byte offsets from the start of the area. */
 

@@ -175,8 +175,9 @@ static bool is_ballot_valid(const struct rf_ballot *b, const struct rf_area_id *
 static bool is_state_valid(const struct rf_state *s, const struct rf_area_id *id)
 {
 	if (!s->epoch)
-		return !s->version && !s->length_bytes && !s->payload_crc;
-	return s->length_bytes <= RF_STATE_STRIDES_MAX * id->stride_bytes - RF_RECORD_BYTES;
+		return !s->version && !s->length_bytes && !s->payload_crc && !s->annex_bytes;
+	return s->annex_bytes <= RF_ANNEX_MAX &&
+	       s->length_bytes <= RF_STATE_STRIDES_MAX * id->stride_bytes - RF_RECORD_BYTES;
 }
 
 static bool is_history_valid(const struct rf_history *h, const struct rf_area_id *id)
@@ -293,16 +294,6 @@ enum rf_record_verdict rf_record_decode(const void *record, const struct rf_area
 		return RF_RECORD_BAD_VERSION;
 	memcpy(decoded, &t, bytes);
 	return RF_RECORD_OK;
-}
-
-bool rf_state_payload_is_valid(const void *half, size_t half_bytes, const struct rf_state *s)
-{
-	if (!s->epoch)
-		return true;
-	if (half_bytes < RF_RECORD_BYTES || s->length_bytes > half_bytes - RF_RECORD_BYTES)
-		return false;
-	return rf_crc32c((const char *)half + RF_RECORD_BYTES, s->length_bytes) ==
-	       s->payload_crc;
 }
 
 uint32_t rf_fence_kinds_get(const struct rf_fence_kinds *f, uint32_t volume)

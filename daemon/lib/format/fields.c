@@ -192,7 +192,10 @@ static const struct rf_field state_fields[] = {
 	F(rf_disk_state, version, rf_state, version, "state_version", U64),
 	T(length_bytes, UINT),
 	T(payload_crc, HEX),
+	T(annex_bytes, UINT),
+	T(annex_crc, HEX),
 	N(rf_disk_state, reserved, "reserved", RESERVED),
+	T(annex, ANNEX),
 	{0},
 };
 

@@ -78,6 +78,8 @@ void operator_put(struct sim *w, struct host *h, uint32_t volume)
 	e.admin.volume = volume;
 	e.admin.data = (const uint8_t *)blob;
 	e.admin.len = sizeof(blob);
+	e.admin.annex = e.admin.data;
+	e.admin.annex_len = sizeof(blob[0]);
 	host_event(w, h, &e);
 }
 

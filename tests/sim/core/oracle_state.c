@@ -36,6 +36,10 @@ void oracle_state_submit(struct sim *w, struct host *h, const struct disk_op *op
 		oracle_owner(w, volume, s.epoch)->written = s.version;
 	if (s.length_bytes >= sizeof(p->value))
 		memcpy(&p->value, op->data + RF_RECORD_BYTES, sizeof(p->value));
+	/* operator_put() repeats the value in the annex, so both must be loaded together. */
+	if (s.annex_bytes == sizeof(p->value) && memcmp(s.annex, &p->value, sizeof(p->value)))
+		report_violation(w, "state", "n%u writes the annex of another state on vol=%u",
+				 h->id, volume);
 }
 
 static void check_loaded_state(struct sim *w, uint32_t volume, uint64_t early, uint64_t version,

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/format/state_half.h"
 #include "daemon/lib/format/signature.h"
 #include "daemon/lib/sys/clock.h"
 #include "tools/cli/lib/format/format.h"

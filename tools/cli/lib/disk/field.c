@@ -3,12 +3,16 @@
  * Formats the fields of raw records as text and as JSON. All record contents are treated as
  * untrusted.
  */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "field.h"
+#include "daemon/lib/area/service_log.h"
+#include "daemon/lib/format/codec_bytes.h"
 #include "daemon/lib/format/codec.h"
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/format/utf8.h"
@@ -127,6 +131,23 @@ static void format_enum_field(char text[FIELD_TEXT_BYTES], const struct rf_field
 			 field_value(f, raw));
 }
 
+/* Lists the stopped services, all of which are in the state record itself. */
+static void format_annex_field(char text[FIELD_TEXT_BYTES], const struct rf_disk_state *s)
+{
+	const struct rf_service_log log = {
+		(uint8_t *)s->annex, MIN(rf_get32(s->annex_bytes), RF_ANNEX_HEAD_BYTES), 0};
+	const int rc = rf_service_log_check(&log);
+	struct rf_service_event stop;
+	size_t used = 0;
+
+	strcpy(text, rc == -ENODATA ? "lost" : rc ? "invalid" : "no service is stopped");
+	for (uint32_t i = 0;
+	     !rc && used < FIELD_TEXT_BYTES && rf_service_log_get_stop(&log, i, &stop); i++)
+		used += (size_t)snprintf(text + used, FIELD_TEXT_BYTES - used, "%s%s %s",
+					 i ? ", " : "", rf_action_name(stop.action),
+					 stop.service);
+}
+
 void field_format_text(char text[FIELD_TEXT_BYTES], const struct rf_field *f, const void *raw)
 {
 	uint64_t v = field_value(f, raw);
@@ -151,6 +172,9 @@ void field_format_text(char text[FIELD_TEXT_BYTES], const struct rf_field *f, co
 		break;
 	case RF_FIELD_VOLUMES:
 		format_bitmap_field(text, FIELD_TEXT_BYTES, f, raw, 0);
+		break;
+	case RF_FIELD_ANNEX:
+		format_annex_field(text, raw);
 		break;
 	case RF_FIELD_UNIX_S:
 		format_time_field(text, FIELD_TEXT_BYTES, v, 0);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/format/state_half.h"
 #include "daemon/lib/area/device_id.h"
 #include "daemon/lib/sys/text.h"
 #include "verify.h"
