@@ -14,6 +14,7 @@
 #include "daemon/reload/reload.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/stop/sequence.h"
+#include "daemon/state/service_requests.h"
 #include "daemon/stop/move.h"
 #include "ringfenced.h"
 #include "status_report.h"
@@ -59,6 +60,14 @@ static uint32_t backend_get_stop_result(void *ctx, uint32_t volume, uint64_t epo
 					char text[RF_CTL_TEXT_BYTES])
 {
 	return rf_stop_get_result(ctx, volume, epoch, text);
+}
+
+static uint32_t backend_request_service(void *ctx, uint32_t volume, uint64_t epoch,
+					const struct rf_service_request *request,
+					char text[RF_CTL_TEXT_BYTES])
+{
+	return rf_service_request_serve(ctx, volume, epoch, request, rf_effects_send_message,
+					text);
 }
 
 static uint32_t backend_move(void *ctx, uint32_t volume, const struct rf_ctl_request *request,
@@ -141,6 +150,7 @@ const struct rf_control_ops rf_control_backend_ops = {
 	.get_obstacles = rf_handover_get_obstacles,
 	.get_stop_result = backend_get_stop_result,
 	.move = backend_move,
+	.request_service = backend_request_service,
 	.leave = rf_stop_leave,
 	.status = rf_report_send_status,
 	.cluster = rf_report_send_cluster,

@@ -22,6 +22,7 @@
 #include "daemon/reload/added_devices.h"
 #include "daemon/restart/restart.h"
 #include "daemon/state/leader_state.h"
+#include "daemon/state/service_records.h"
 #include "daemon/watchdog/policy.h"
 #include "daemon/stop/sequence.h"
 #include "ringfenced.h"
@@ -166,8 +167,10 @@ static int effect_run_hook(void *ctx, const struct rf_effect *e)
 
 	if (volume == UINT32_MAX)
 		return -ENOENT;
-	if (e->hook.hook == RF_HOOK_RECONCILE)
+	if (e->hook.hook == RF_HOOK_RECONCILE) {
 		rf_leader_state_load(d, volume, e->hook.epoch);
+		rf_service_records_on_loaded(d, volume);
+	}
 	if (rf_leader_state_sync_hooks(d, volume) != 0)
 		/*
 		 * Do not run the hook if its input could not be sent to the hook runner

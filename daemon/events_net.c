@@ -5,6 +5,7 @@
 #include "daemon/health/key_mismatch.h"
 #include "daemon/health/unicast_fallback.h"
 #include "daemon/metrics/counters.h"
+#include "daemon/state/service_requests.h"
 #include "daemon/stop/move.h"
 #include "ringfenced.h"
 
@@ -67,6 +68,11 @@ void rf_events_on_datagram(void *owner, const uint8_t *data, size_t len)
 	}
 	if (u.len && message[0] == RF_WIRE_MOVE) {
 		if (!rf_move_receive(p, &u, message, rf_effects_send_message))
+			d->rejected[RF_REJECT_FORM]++;
+		return;
+	}
+	if (u.len && message[0] == RF_WIRE_SERVICE_REQUEST) {
+		if (!rf_service_request_receive(p, &u, message, rf_effects_send_message))
 			d->rejected[RF_REJECT_FORM]++;
 		return;
 	}

@@ -334,8 +334,8 @@ static int start_node(struct area_state *p, const char *socket, struct iovec *me
 		 * has priority 0, hooks/dispatch.c later keeps the node out of its elections.
 		 */
 		rf_bit_set(cfg.candidate, i, p->state_index[i] != UINT32_MAX);
-		if (volume != UINT32_MAX && rf_leader_state_open(d->volume_state[volume].state,
-								 rf_geo_payload_bytes(s)) != 0)
+		if (volume != UINT32_MAX &&
+		    rf_leader_state_open(&d->volume_state[volume], s) != 0)
 			return rf_log_fatal(RF_EXIT_AGAIN, NO_MEMORY_TEXT);
 	}
 	node_memory = calloc(1, rf_node_bytes(&cfg));

@@ -171,6 +171,25 @@ static void serve_move(struct rf_control *c, struct client *k, const struct rf_c
 	rf_client_send_done(k, code, "%s", text);
 }
 
+static void serve_service_request(struct rf_control *c, struct client *k,
+				  const struct rf_ctl_request *q, size_t data_bytes)
+{
+	char text[RF_CTL_TEXT_BYTES] = "ringfenced is waiting for its quorum disks.";
+	const int v = rf_client_find_volume(c, k, q);
+	struct rf_service_request request = {0};
+	uint32_t code = RF_EXIT_AGAIN;
+
+	if (v < 0)
+		return;
+	/* The callback rejects the empty request. */
+	if (data_bytes == sizeof(request))
+		memcpy(&request, c->request.data, sizeof(request));
+	if (c->ops.request_service)
+		code = c->ops.request_service(c->ops.ctx, (uint32_t)v, q->epoch, &request,
+					      text);
+	rf_client_send_done(k, code, "%s", text);
+}
+
 static void serve_leave(struct rf_control *c, struct client *k)
 {
 	rf_client_send_done(k, c->ops.leave ? c->ops.leave(c->ops.ctx) : RF_EXIT_YES, "%s", "");
@@ -276,7 +295,8 @@ const char *rf_request_validate(const struct rf_ctl_request *q, ssize_t n)
 {
 	bool has_payload = n > (ssize_t)sizeof(*q) &&
 			   n <= (ssize_t)(sizeof(*q) + RF_BLOB_USER_MAX) &&
-			   (rf_verb_modifies_state(q->verb) || rf_verb_has_lock_arg(q->verb));
+			   (q->verb == RF_CTL_SERVICE || rf_verb_modifies_state(q->verb) ||
+			    rf_verb_has_lock_arg(q->verb));
 
 	if ((n != sizeof(*q) && !has_payload) || q->magic != RF_CTL_MAGIC)
 		return "Invalid request: the packet does not use the ringfence control "
@@ -330,6 +350,9 @@ static void dispatch_request(struct rf_control *c, struct client *k,
 		break;
 	case RF_CTL_MOVE:
 		serve_move(c, k, q);
+		break;
+	case RF_CTL_SERVICE:
+		serve_service_request(c, k, q, data_bytes);
 		break;
 	case RF_CTL_LEAVE:
 		serve_leave(c, k);

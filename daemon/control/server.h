@@ -17,6 +17,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "ringfence/annex.h"
 #include "ringfence/control.h"
 
 /*
@@ -112,6 +113,10 @@ struct rf_control_ops {
 	/* Answer RF_CTL_MOVE. The callback is NULL while the daemon waits for its storage. */
 	uint32_t (*move)(void *ctx, uint32_t volume, const struct rf_ctl_request *request,
 			 char text[RF_CTL_TEXT_BYTES]);
+	/* Answer RF_CTL_SERVICE. The callback is NULL whenever `move` is. */
+	uint32_t (*request_service)(void *ctx, uint32_t volume, uint64_t epoch,
+				    const struct rf_service_request *request,
+				    char text[RF_CTL_TEXT_BYTES]);
 	/* Answer RF_CTL_LEAVE with an exit code. The callback is optional. */
 	uint32_t (*leave)(void *ctx);
 	/* Answer RF_CTL_STATUS for the whole daemon, RF_CTL_CLUSTER and RF_CTL_METRICS. */

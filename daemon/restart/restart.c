@@ -21,6 +21,7 @@
 #include "daemon/lib/log/log.h"
 #include "daemon/net/exit_message.h"
 #include "daemon/state/leader_state.h"
+#include "daemon/state/service_records.h"
 #include "daemon/watchdog/policy.h"
 #include "checkpoint.h"
 #include "ringfence/error.h"
@@ -327,8 +328,10 @@ static void check_area_resumed(struct area_state *p)
 			continue;
 		rf_volume_core_view(&d->volume_state[i], &v);
 		d->volume_state[i].epoch = v.epoch;
-		if (v.role == RF_ROLE_ACTIVE)
-			rf_leader_state_load(d, i, v.epoch);
+		if (v.role != RF_ROLE_ACTIVE)
+			continue;
+		rf_leader_state_load(d, i, v.epoch);
+		rf_service_records_on_loaded(d, i);
 	}
 	finish_resume_if_done(d);
 }

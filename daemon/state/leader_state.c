@@ -9,7 +9,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "daemon/lib/format/timing.h"
 #include "daemon/lib/sys/errmsg.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/hooks/client.h"
@@ -19,18 +21,72 @@
 
 #define answer(text, code, ...) rf_errmsg(text, RF_CTL_TEXT_BYTES, code, __VA_ARGS__)
 
-int rf_leader_state_open(struct rf_leader_state *k, uint32_t payload_bytes)
+#define ANNEX_RETRY_NS (500 * RF_MS_NS)
+
+/* This call can invoke rf_leader_state_finish_commit() before it returns. */
+static void dispatch_commit(struct volume_state *m, const uint8_t *payload, uint32_t bytes)
 {
-	k->capacity = payload_bytes < RF_BLOB_MAX ? payload_bytes : (uint32_t)RF_BLOB_MAX;
+	const struct rf_leader_state *k = m->state;
+	struct rf_event e = {.kind = RF_EV_ADMIN,
+			     .admin = {.verb = RF_ADMIN_STATE_PUT,
+				       .volume = m->number,
+				       .data = payload,
+				       .len = bytes,
+				       .annex = k->annex.data,
+				       .annex_len = k->annex.bytes}};
+
+	rf_area_dispatch(m->area_state, &e);
+}
+
+/* The core accepts one commit at a time. A client's change goes before one of the annex. */
+static void on_commit_timer(struct rf_timer *t, uint64_t now_ns)
+{
+	struct volume_state *m = t->owner;
+	const struct daemon *d = m->area_state->daemon;
+	struct rf_leader_state *k = m->state;
+
+	(void)now_ns;
+	if (k->is_saving_annex)
+		return;
+	if (k->is_queued) {
+		k->is_queued = false;
+		dispatch_commit(m, k->next, k->next_bytes);
+	} else if (!k->is_committing && k->annex_commits < k->annex_commits_due &&
+		   k->committed_bytes <= k->capacity &&
+		   rf_leader_state_is_loaded(d, (uint32_t)(m - d->volume_state))) {
+		k->is_saving_annex = true;
+		dispatch_commit(m, k->committed, k->committed_bytes);
+	}
+}
+
+uint64_t rf_leader_state_save_annex(struct daemon *d, uint32_t volume, uint32_t times)
+{
+	struct rf_leader_state *k = d->volume_state[volume].state;
+
+	k->annex_commits_due =
+		MAX(k->annex_commits_due, k->annex_commits + k->is_saving_annex + times);
+	rf_loop_set_timer(d->loop, &k->timer, rf_loop_clock_ns());
+	return k->annex_commits_due;
+}
+
+int rf_leader_state_open(struct volume_state *m, const struct rf_super *super)
+{
+	struct rf_leader_state *k = m->state;
+
+	k->timer = (struct rf_timer){.fire = on_commit_timer, .owner = m};
+	k->annex.capacity = rf_annex_capacity(super);
+	k->annex.data = calloc(1, k->annex.capacity);
+	k->capacity = MIN(rf_geo_payload_bytes(super), (uint32_t)RF_BLOB_MAX);
 	k->committed = calloc(1, k->capacity);
 	k->next = calloc(1, k->capacity);
-	return k->committed && k->next ? 0 : -ENOMEM;
+	return k->annex.data && k->committed && k->next ? 0 : -ENOMEM;
 }
 
 static void decode_committed_state(struct daemon *d, uint32_t volume, uint32_t bytes)
 {
 	struct rf_leader_state *k = d->volume_state[volume].state;
 
+	k->committed_bytes = bytes;
 	k->decode_error =
 		bytes > k->capacity ? -EBADMSG : rf_blob_decode(&k->blob, k->committed, bytes);
 	if (k->decode_error)
@@ -70,6 +126,9 @@ void rf_leader_state_load(struct daemon *d, uint32_t volume, uint64_t epoch)
 		memcpy(k->committed, v.state, v.state_bytes);
 	decode_committed_state(d, volume, v.state_bytes);
 	k->epoch = epoch;
+	memcpy(k->annex.data, v.annex, v.annex_bytes);
+	k->annex.bytes = v.annex_bytes;
+	k->annex_commits_due = k->annex_commits;
 	if (k->decode_error)
 		rf_log(RF_LOG_ERR,
 		       "state volume=%s epoch=%" PRIu64
@@ -85,13 +144,20 @@ void rf_leader_state_load(struct daemon *d, uint32_t volume, uint64_t epoch)
 				 "`ringfence dump --record state`.");
 }
 
-static bool is_state_leader(struct daemon *d, uint32_t volume, struct rf_core_volume *v)
+static bool is_state_leader(const struct daemon *d, uint32_t volume, struct rf_core_volume *v)
 {
-	struct volume_state *m = &d->volume_state[volume];
+	const struct volume_state *m = &d->volume_state[volume];
 
 	rf_volume_core_view(m, v);
 	return v->role >= RF_ROLE_RECONCILING && v->role <= RF_ROLE_ACTIVE &&
 	       m->state->epoch == v->epoch;
+}
+
+bool rf_leader_state_is_loaded(const struct daemon *d, uint32_t volume)
+{
+	struct rf_core_volume v;
+
+	return is_state_leader(d, volume, &v);
 }
 
 /*
@@ -231,7 +297,6 @@ static uint32_t commit_state(struct daemon *d, uint32_t volume, const struct rf_
 {
 	struct volume_state *m = &d->volume_state[volume];
 	struct rf_leader_state *k = m->state;
-	struct rf_event e = {.kind = RF_EV_ADMIN};
 
 	k->next_bytes = (uint32_t)rf_blob_encode(k->next, k->capacity, b);
 	/*
@@ -243,12 +308,9 @@ static uint32_t commit_state(struct daemon *d, uint32_t volume, const struct rf_
 			      "Internal error: the volume's application state and work list do "
 			      "not fit into their record on the quorum disks.");
 	k->is_committing = true;
-	e.admin.verb = RF_ADMIN_STATE_PUT;
-	e.admin.volume = m->number;
-	e.admin.data = k->next;
-	e.admin.len = k->next_bytes;
-	/* This call can invoke rf_leader_state_finish_commit() before it returns. */
-	rf_area_dispatch(m->area_state, &e);
+	k->is_queued = k->is_saving_annex;
+	if (!k->is_queued)
+		dispatch_commit(m, k->next, k->next_bytes);
 	return RF_CONTROL_PENDING;
 }
 
@@ -376,6 +438,15 @@ void rf_leader_state_finish_commit(struct daemon *d, uint32_t volume, bool commi
 	char text[RF_CTL_TEXT_BYTES];
 	uint32_t code;
 
+	if (k->is_queued || k->annex_commits < k->annex_commits_due)
+		rf_loop_set_timer(d->loop, &k->timer,
+				  rf_loop_clock_ns() +
+					  (committed || k->is_queued ? 0 : ANNEX_RETRY_NS));
+	if (k->is_saving_annex) {
+		k->is_saving_annex = false;
+		k->annex_commits += committed;
+		return;
+	}
 	if (!k->is_committing)
 		return;
 	k->is_committing = false;

@@ -7,6 +7,7 @@
 #ifndef RF_DAEMON_STATE_LEADER_STATE_H
 #define RF_DAEMON_STATE_LEADER_STATE_H
 
+#include "daemon/lib/area/service_log.h"
 #include "daemon/lib/area/state_payload.h"
 #include "daemon/control/server.h"
 #include "daemon/io/loop.h"
@@ -15,6 +16,7 @@
 struct daemon;
 struct rf_core_volume;
 struct area_state;
+struct volume_state;
 
 struct rf_leader_state {
 	/*
@@ -22,7 +24,7 @@ struct rf_leader_state {
 	 * the version on the quorum disks, and `next` is the version that is being written.
 	 */
 	uint8_t *committed, *next;
-	uint32_t capacity, next_bytes;
+	uint32_t capacity, committed_bytes, next_bytes;
 	/*
 	 * The epoch in which this node loaded the committed state from the quorum disks, or 0
 	 * if it has not loaded the state.
@@ -36,7 +38,14 @@ struct rf_leader_state {
 	 * the process that runs the hook scripts.
 	 */
 	bool needs_hook_update;
-	bool is_committing;
+	/* A client's change is pending, and may still wait for a commit of the annex. */
+	bool is_committing, is_queued;
+	/* The service records, which may be newer than the committed annex. */
+	struct rf_service_log annex;
+	bool is_saving_annex;
+	/* The number of annex commits that have succeeded, and that must succeed. */
+	uint64_t annex_commits, annex_commits_due;
+	struct rf_timer timer; /* Starts the next commit. */
 	/*
 	 * The reply that the client receives once its change to the application state or work
 	 * list is stored on the quorum disks.
@@ -70,11 +79,15 @@ struct rf_state_reader {
 	int error; /* The -errno from reading or decoding the state, or 0. */
 };
 
+/* Allocate the buffers of a volume in an area with this superblock. Returns 0 or -ENOMEM. */
+int rf_leader_state_open(struct volume_state *volume, const struct rf_super *super);
 /*
- * Allocate the buffers for an area whose state records hold `payload_bytes`. Returns 0 or
- * -ENOMEM.
+ * Commit the annex `times` more times, and retry until the leadership ends. Returns the value
+ * that `annex_commits` has afterwards.
  */
-int rf_leader_state_open(struct rf_leader_state *state, uint32_t payload_bytes);
+uint64_t rf_leader_state_save_annex(struct daemon *daemon, uint32_t volume, uint32_t times);
+/* Return true if this node leads the volume and has loaded its state. */
+bool rf_leader_state_is_loaded(const struct daemon *daemon, uint32_t volume);
 /*
  * Copy the volume's committed state from the protocol core, which loaded it from the quorum
  * disks after this node won `epoch`.

@@ -7,10 +7,7 @@
 #ifndef RF_DAEMON_STATE_SERVICE_RECORDS_H
 #define RF_DAEMON_STATE_SERVICE_RECORDS_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "ringfence/annex.h"
+#include "daemon/lib/area/service_log.h"
 
 struct daemon;
 
@@ -23,11 +20,10 @@ struct rf_wanted_state {
 	 */
 	bool is_unreadable;
 	/*
-	 * Identifies the last `ringfence start` or `ringfence restart` of the service in this
-	 * leadership and this daemon; 0 = none. The supervisor acts once on each nonzero value.
-	 * A start also applies to a service that has failed or was stopped with systemctl.
+	 * Identify the last start, stop or restart of the service in this epoch, and the last
+	 * restart. The values increase. 0 means that the records no longer hold such a request.
 	 */
-	uint64_t start_id, restart_id;
+	uint64_t serial, restart_serial;
 	/* The remaining fields describe a stop. They are 0 or "" if they are unknown. */
 	uint64_t unix_ns;
 	uint32_t node;
@@ -53,5 +49,15 @@ void rf_service_records_watch(void (*on_change)(struct daemon *daemon, uint32_t 
  */
 void rf_service_records_add_event(struct daemon *daemon, uint32_t volume, const char *service,
 				  const char *state, const char *cause);
+
+/* Reports the records that rf_leader_state_load() has loaded. */
+void rf_service_records_on_loaded(struct daemon *daemon, uint32_t volume);
+/*
+ * Adds an administrator's request, which takes effect at once, and sets its time and epoch. The
+ * time is its serial. With `may_reset`, a start replaces unreadable records. Returns 0, the
+ * error of rf_service_log_check(), or -ENOSPC.
+ */
+int rf_service_records_add_request(struct daemon *daemon, uint32_t volume,
+				   struct rf_service_event *request, bool may_reset);
 
 #endif

@@ -168,7 +168,15 @@ enum rf_ctl_verb {
 	 */
 	RF_CTL_CHECK_HANDOVER = 31,
 	RF_CTL_SUPERVISE = 32, /* Reports a service and returns its orders (supervision.h). */
-	RF_CTL_VERB_LAST = 32,
+	/*
+	 * Asks the owner of request.epoch, which may be another host, to record the
+	 * rf_service_request (annex.h) with which the packet continues. The daemon replies at
+	 * once, and the client repeats the request as for MOVE. RF_EXIT_YES means that every
+	 * later leader will find the record, and its text is the request's serial.
+	 * RF_EXIT_LEASE_LOST means that the epoch has no active leader.
+	 */
+	RF_CTL_SERVICE = 33,
+	RF_CTL_VERB_LAST = 33,
 };
 
 /* The client provides storage, so it stops only after the writeback of an orderly stop. */

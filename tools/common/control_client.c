@@ -120,28 +120,36 @@ int control_open(unsigned verb, const char *volume)
 	return -rc;
 }
 
-static int query_quietly(struct rf_ctl_request *request, rf_ctl_row row, void *arg, char *text)
+static int query_quietly(struct rf_ctl_request *request, const void *data, size_t bytes,
+			 rf_ctl_row row, void *arg, char *text)
 {
 	int fd = control_connect(true), rc;
 
+	if (text)
+		snprintf(text, RF_CTL_TEXT_BYTES,
+			 "ringfenced does not respond. Run `ringfence status`.");
 	if (fd < 0)
 		return -fd;
-	rc = exchange_request(fd, request, NULL, 0, row, arg, true, text);
+	rc = exchange_request(fd, request, data, bytes, row, arg, true, text);
 	close(fd);
 	return rc;
 }
 
 int control_query_quiet(struct rf_ctl_request *request, rf_ctl_row row, void *arg)
 {
-	return query_quietly(request, row, arg, NULL);
+	return query_quietly(request, NULL, 0, row, arg, NULL);
 }
 
 int control_query_text(struct rf_ctl_request *request, rf_ctl_row row, void *arg,
 		       char text[RF_CTL_TEXT_BYTES])
 {
-	snprintf(text, RF_CTL_TEXT_BYTES,
-		 "ringfenced does not respond. Run `ringfence status`.");
-	return query_quietly(request, row, arg, text);
+	return query_quietly(request, NULL, 0, row, arg, text);
+}
+
+int control_query_data_quiet(struct rf_ctl_request *request, const void *data, size_t bytes,
+			     char text[RF_CTL_TEXT_BYTES])
+{
+	return query_quietly(request, data, bytes, NULL, NULL, text);
 }
 
 /*

@@ -50,6 +50,9 @@ int control_query_text(struct rf_ctl_request *request, rf_ctl_row row, void *arg
  */
 int control_query_data(struct rf_ctl_request *request, const void *data, size_t bytes,
 		       char text[RF_CTL_TEXT_BYTES]);
+/* Does the same, but prints no message. */
+int control_query_data_quiet(struct rf_ctl_request *request, const void *data, size_t bytes,
+			     char text[RF_CTL_TEXT_BYTES]);
 
 /*
  * Initializes a request. `volume` is "" if the request concerns no volume. Returns 0, or

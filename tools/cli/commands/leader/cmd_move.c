@@ -13,6 +13,7 @@
 #include "tools/cli/node_arg.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/service/await.h"
+#include "tools/cli/lib/service/request.h"
 #include "tools/cli/lib/service/spec.h"
 #include "tools/cli/lib/status/status_json.h"
 
@@ -21,13 +22,14 @@
 /* The reports of two hosts arrive at different times, so a brief verdict may be outdated. */
 #define VERDICT_SETTLE_MS 3000
 
-static const char *wanted_host, *step, *config_path = RF_CONFIG_PATH;
+static const char *wanted_host, *reason, *step, *config_path = RF_CONFIG_PATH;
 static uint32_t timeout_ms = SERVICE_START_MS;
 static bool has_timeout;
 
 static const struct opt opts[] = {
 	{"to", "HOST", "Move to this host name or node ID instead of the best standby",
 	 OPT_TEXT, &wanted_host, NULL},
+	{"reason", "TEXT", "Show TEXT in `ringfence history`", OPT_TEXT, &reason, NULL},
 	{"timeout", "TIME",
 	 "Wait at most TIME each for the handover, the start and, if given, the stop; default "
 	 "300s",
@@ -307,6 +309,7 @@ static int execute_move(struct move_plan *p)
 
 	if (!step)
 		note("Stopping the services of %s on %s.", p->volume.name, p->from.name);
+	service_request_note(p->volume.name, RF_ACTION_MOVE, reason);
 	rc = request_stop(p) ?: await_next_leader(p);
 	if (!rc && !step) {
 		note("%s now leads %s. Waiting for the services to start.", p->to.name,
@@ -334,6 +337,8 @@ static int run_move(int argc, char **argv)
 			    step);
 	if (!timeout_ms)
 		return fail(RF_EXIT_BAD_VALUE, "--timeout must be greater than 0.");
+	if (service_request_check_reason(reason))
+		return RF_EXIT_BAD_VALUE;
 	service_load_hosts(&move_config, config_path);
 	/* The unmount kills every process whose working directory is on the volume. */
 	operation_make_absolute(&tool.socket);
