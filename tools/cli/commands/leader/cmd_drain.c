@@ -139,7 +139,7 @@ static int move_all_volumes(void)
 	while (!(rc = find_led_volume(&v)) && *v.name) {
 		if (v.role == RF_ROLE_ACTIVE) {
 			note("Moving %s.", v.name);
-			rc = move_step_run(v.name, 0, timeout_ms);
+			rc = move_step_run(v.name, 0, timeout_ms, "drain");
 			progress = progress_begin(0);
 		} else if (progress_note(&progress, "the role of %s to settle", v.name) >
 			   CAMPAIGN_MS + timeout_ms) {

@@ -152,7 +152,7 @@ static int execute_plan(const struct balance *b, const struct control_status *s,
 
 		if (!to || to == v->owner)
 			continue;
-		rc = dry_run ? 0 : move_step_run(v->name, to, timeout_ms);
+		rc = dry_run ? 0 : move_step_run(v->name, to, timeout_ms, "rebalance");
 		worst = rc ?: worst;
 		for (const struct status_volume *w = v; w < s->volume + s->volumes; w++) {
 			struct json_object *row;

@@ -5,12 +5,12 @@
 #include "move_step.h"
 #include "tools/cli/lib/hosts/hosts.h"
 
-int move_step_run(const char *volume, uint32_t node, uint32_t timeout_ms)
+int move_step_run(const char *volume, uint32_t node, uint32_t timeout_ms, const char *reason)
 {
-	const char *argv[12] = {"ringfence", "--json", "--quiet", "move"};
+	const char *argv[12] = {"ringfence", "--json", "--quiet", "move", "--reason", reason};
 	char to[24], timeout[32];
 	struct host_output output;
-	unsigned argc = 4;
+	unsigned argc = 6;
 	int status;
 
 	snprintf(to, sizeof(to), "--to=%u", node);

@@ -7,9 +7,9 @@
 
 /*
  * Moves a volume, and waits until its services run. With node 0, the daemon chooses the host.
- * A timeout of 0 selects the default. Prints any error, and returns
+ * A timeout of 0 selects the default. The history shows `reason`. Prints any error, and returns
  * an exit code.
  */
-int move_step_run(const char *volume, uint32_t node, uint32_t timeout_ms);
+int move_step_run(const char *volume, uint32_t node, uint32_t timeout_ms, const char *reason);
 
 #endif
