@@ -20,6 +20,7 @@
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/memory_limit.h"
 #include "daemon/node/host_name.h"
+#include "daemon/reload/file_check.h"
 #include "daemon/restart/restart.h"
 #include "host_monitor.h"
 
@@ -29,7 +30,8 @@
 #define MEMORY_RESERVE_BYTES (16u << 20)
 
 struct host_reply {
-	char memory_fault[RF_CTL_TROUBLE_BYTES], run_fault[RF_CTL_TROUBLE_BYTES];
+	char memory_fault[RF_CTL_TROUBLE_BYTES], run_fault[RF_CTL_TROUBLE_BYTES],
+		config_fault[RF_CTL_TROUBLE_BYTES];
 };
 
 static struct {
@@ -92,6 +94,7 @@ static void handle_host_request(struct rf_helper_server *server,
 		save_service_run(d->config.volume[q->key - 1].name, q->flags, (time_t)q->value);
 	check_memory_limit(reply->memory_fault);
 	check_run_space(reply->run_fault, d->socket);
+	rf_file_check_poll(reply->config_fault);
 }
 
 static void serve_host_requests(void *daemon, int socket)
@@ -108,6 +111,7 @@ static void on_host_reply(void *daemon, const struct rf_helper_request *q,
 	(void)fd;
 	memcpy(d->memory_fault, host_monitor.reply.memory_fault, sizeof(d->memory_fault));
 	memcpy(d->run_fault, host_monitor.reply.run_fault, sizeof(d->run_fault));
+	memcpy(d->config_fault, host_monitor.reply.config_fault, sizeof(d->config_fault));
 }
 
 static void update_helper_fault(struct daemon *d)

@@ -11,6 +11,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/signalfd.h>
 #include <sys/syscall.h>
@@ -33,6 +34,7 @@
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
 #include "daemon/node/pause.h"
+#include "daemon/reload/file_check.h"
 #include "daemon/reload/peer_names.h"
 #include "daemon/reload/reload.h"
 #include "daemon/restart/restart.h"
@@ -161,11 +163,13 @@ static void log_config_warning(void *arg, const char *line)
 
 static int load_config_and_keys(struct daemon *d, const struct options *o)
 {
+	const bool is_main_daemon = !o->check && !strcmp(o->config, RF_CONFIG_PATH) &&
+				    !strcmp(o->socket, RF_CTL_PATH);
 	char err[1024];
 	int rc;
 
-	if (rf_config_load(&d->config, o->config, log_config_warning, NULL, err, sizeof(err)) !=
-	    0)
+	if (!(is_main_daemon && rf_file_check_begin(&d->config)) &&
+	    rf_config_load(&d->config, o->config, log_config_warning, NULL, err, sizeof(err)))
 		return rf_log_fatal(RF_EXIT_CONFIG, err);
 	d->keys = rf_secret_new(sizeof(*d->keys));
 	if (!d->keys)
@@ -570,6 +574,8 @@ int main(int argc, char **argv)
 		code = raise_file_limit(d);
 	if (!code)
 		code = rf_daemon_start(d, o.config, o.socket);
+	if (!d->leaving)
+		code = rf_file_check_end_start(code);
 	if (code || d->leaving) {
 		save_host_state(d);
 		return code;

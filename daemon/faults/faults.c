@@ -462,6 +462,8 @@ static const char *get_stored_message(const struct area_state *p, enum rf_fault 
 		return p->is_lock_table_full ? rf_fault_types[fault].message : "";
 	case RF_FAULT_RUN_FULL:
 		return p->daemon->run_fault;
+	case RF_FAULT_CONFIG_INVALID:
+		return p->daemon->config_fault;
 	case RF_FAULT_HOST_RENAMED:
 		return p->daemon->name_fault;
 	default:

@@ -327,7 +327,7 @@ struct daemon {
 	bool is_helper_restarting;
 	/* The messages of the faults that host_monitor.c detects; "" = not active. */
 	char memory_fault[RF_CTL_TROUBLE_BYTES], run_fault[RF_CTL_TROUBLE_BYTES],
-		name_fault[RF_CTL_TROUBLE_BYTES];
+		name_fault[RF_CTL_TROUBLE_BYTES], config_fault[RF_CTL_TROUBLE_BYTES];
 	/*
 	 * Called after the protocol core has processed an event, to notify clients and hooks.
 	 * `volume` is the volume that may have changed, as returned by rf_node_dispatch().

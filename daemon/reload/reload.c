@@ -19,6 +19,7 @@
 #include "daemon/storage/scrub.h"
 #include "added_devices.h"
 #include "devices.h"
+#include "file_check.h"
 #include "peer_names.h"
 #include "reload.h"
 #include "ringfence/error.h"
@@ -89,6 +90,7 @@ struct reload_helper {
 	struct rf_net_config net;
 	struct rf_config *running, *loaded;
 	bool switches_devices;
+	bool needs_restart; /* The current reload cannot apply a changed key. */
 	struct reload_packet packet;
 };
 
@@ -144,6 +146,7 @@ static void send_key_change(void *arg, const struct rf_config_key_change *c)
 	r->applied = c->is_reloadable &&
 		     (strcmp(c->key, "[network] peers") || are_peers_reloadable(h));
 	r->applied |= h->switches_devices; /* The next daemon reads all settings. */
+	h->needs_restart |= !r->applied;
 	snprintf(r->key, sizeof(r->key), "%s", c->key);
 	snprintf(r->from, sizeof(r->from), "%s", c->from);
 	snprintf(r->to, sizeof(r->to), "%s", c->to);
@@ -295,11 +298,15 @@ static void handle_reload_request(struct rf_helper_server *server,
 	int fd = -1;
 
 	(void)q;
+	h->needs_restart = false;
+	rf_file_check_begin_reload();
 	f.code = load_and_validate(h, &f, &fd) ? RF_EXIT_CONFIG : RF_EXIT_YES;
 	if (f.code == RF_EXIT_YES) {
 		rf_config_diff(h->running, h->loaded, send_key_change, h);
 		send_auth_key_change(h, &f.keys);
 		merge_reloadable_keys(h, &f);
+		if (!h->needs_restart && !h->switches_devices)
+			rf_file_check_end_reload();
 	}
 	f.log_to_file = fd >= 0;
 	h->packet.kind = RELOAD_END;

@@ -241,12 +241,14 @@ static uint32_t required_timeout_s(const struct daemon *d)
 static int handle_missing_watchdog(struct daemon *d, const char *why)
 {
 	if (d->config.watchdog == RF_WATCHDOG_REQUIRED) {
-		rf_log(RF_LOG_ERR,
-		       "watchdog: %s. The daemon does not start because [watchdog] mode = "
-		       "required. Load the driver of a hardware watchdog, set another "
-		       "[watchdog] device, or set mode = automatic.",
-		       why);
-		return RF_EXIT_CONFIG;
+		char text[768];
+
+		snprintf(text, sizeof(text),
+			 "watchdog: %s. The daemon does not start because [watchdog] mode = "
+			 "required. Load the driver of a hardware watchdog, set another "
+			 "[watchdog] device, or set mode = automatic.",
+			 why);
+		return rf_log_fatal(RF_EXIT_CONFIG, text);
 	}
 	snprintf(d->watchdog->text, sizeof(d->watchdog->text), "%s", why);
 	rf_log(RF_LOG_WARNING,

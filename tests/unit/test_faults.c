@@ -181,6 +181,9 @@ static void inject_fault(enum rf_fault fault)
 	case RF_FAULT_RUN_FULL:
 		strcpy(area.daemon->run_fault, "Check this host.");
 		break;
+	case RF_FAULT_CONFIG_INVALID:
+		strcpy(area.daemon->config_fault, "Check this host.");
+		break;
 	case RF_FAULT_HOST_RENAMED:
 		strcpy(area.daemon->name_fault, "Check this host.");
 		break;

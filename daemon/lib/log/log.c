@@ -508,8 +508,16 @@ void rf_log_complete_write(ssize_t result)
 		start_async_write();
 }
 
+static char fatal_text[512] = "The daemon failed to start. Its log names the cause.";
+
+const char *rf_log_get_fatal_text(void)
+{
+	return fatal_text;
+}
+
 int rf_log_fatal(int code, const char *text)
 {
+	snprintf(fatal_text, sizeof(fatal_text), "%s", text);
 	rf_log(RF_LOG_ERR, "%s", text);
 	if (rf_log_is_to_file())
 		fprintf(stderr, "ringfenced: %s\n", text);

@@ -82,5 +82,7 @@ int rf_log_fatal(int code, const char *text);
  * RF_EXIT_CONFIG otherwise.
  */
 int rf_log_fatal_errno(int rc, const char *text);
+/* Return the text that one of these two functions has logged last. */
+const char *rf_log_get_fatal_text(void);
 
 #endif

@@ -206,7 +206,7 @@ systemctl try-restart ringfence-exporter.service || :
 systemctl -q is-active ringfenced.service || exit 0
 # This check also covers the key file and the quorum disks. If it fails, leave the old daemon running.
 why=$(ringfenced --check-config 2>&1)
-if [ $? -eq 78 ]; then
+if [ $? -eq 78 ] && ! ringfenced --check-config -c /var/lib/ringfence/config-last-valid >/dev/null 2>&1; then
     echo "ringfenced was not restarted because the new version rejects the configuration:" >&2
     echo "$why" >&2
     echo "The old daemon is still running. Fix the configuration, then run: systemctl restart ringfenced" >&2

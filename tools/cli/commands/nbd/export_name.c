@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "daemon/lib/device_label.h"
-#include "daemon/lib/config/config.h"
+#include "daemon/lib/config/last_valid.h"
 #include "daemon/lib/format/fence_caps.h"
 #include "tools/common/control_client.h"
 #include "export_name.h"
@@ -33,8 +33,8 @@ static int read_configured_key_path(char path[4096])
 {
 	static struct rf_config loaded;
 	char err[512];
-	int rc = rf_config_load(&loaded, export_options.config_path, NULL, NULL, err,
-				sizeof(err));
+	int rc = rf_config_load_in_force(&loaded, export_options.config_path, NULL, NULL, err,
+					 sizeof(err));
 
 	if (!rc)
 		snprintf(path, 4096, "%s", loaded.key_file);

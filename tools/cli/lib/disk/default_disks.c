@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/area/multipath.h"
+#include "daemon/lib/config/last_valid.h"
 #include "default_disks.h"
 #include "disk.h"
 #include "tools/common/control_client.h"
@@ -21,7 +22,7 @@ static struct {
 const struct rf_config *disk_config(void)
 {
 	if (!file.is_loaded)
-		file.error = rf_config_load(
+		file.error = rf_config_load_in_force(
 			&file.config, disk_config_path ? disk_config_path : RF_CONFIG_PATH,
 			NULL, NULL, file.text, sizeof(file.text));
 	file.is_loaded = true;

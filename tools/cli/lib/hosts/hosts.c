@@ -7,6 +7,7 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "daemon/lib/config/last_valid.h"
 #include "daemon/lib/format/utf8.h"
 #include "hosts.h"
 
@@ -49,7 +50,8 @@ static void on_config_warning(void *arg, const char *line)
 int hosts_load_config(struct rf_config *config, const char *path)
 {
 	char err[512];
-	int rc = rf_config_load(config, path, on_config_warning, NULL, err, sizeof(err));
+	int rc = rf_config_load_in_force(config, path, on_config_warning, NULL, err,
+					 sizeof(err));
 
 	return rc ? fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err) : 0;
 }

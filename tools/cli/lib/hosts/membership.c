@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Reads this host's membership from the quorum disks. See membership.h. */
 #include "daemon/lib/config/host_match.h"
+#include "daemon/lib/config/last_valid.h"
 #include "membership.h"
 #include "tools/cli/lib/fence/mailbox.h"
 
@@ -39,11 +40,25 @@ const char *membership_find_denial(const struct rf_config *config, const struct 
 	return NULL;
 }
 
+/* An operation would ignore the administrator's edits, or fail halfway to apply its own. */
+static int check_no_config_mistake(const char *path)
+{
+	static struct rf_config config;
+	char err[RF_CONFIG_CAUSE_BYTES];
+
+	if (rf_config_load_in_force(&config, path, NULL, NULL, err, sizeof(err)) || !*err)
+		return 0;
+	return fail(RF_EXIT_CONFIG,
+		    "%s\nNothing was changed. Correct the configuration, and run the command "
+		    "again.",
+		    err);
+}
+
 int membership_begin_operation(const struct rf_config *config)
 {
 	const char *denial;
 	struct disk_set area;
-	int rc = operation_lock();
+	int rc = check_no_config_mistake(config->file[0]) ?: operation_lock();
 
 	/* Without the key `hosts`, the user names each host. */
 	if (rc || !config->hosts)

@@ -13,6 +13,7 @@
 #include <syslog.h>
 #include <unistd.h>
 
+#include "daemon/lib/config/last_valid.h"
 #include "daemon/lib/sys/process.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "operation.h"
@@ -184,7 +185,8 @@ int operation_check_caller(void)
 	static struct rf_config config;
 	char err[512];
 
-	if (!caller || rf_config_load(&config, RF_CONFIG_PATH, NULL, NULL, err, sizeof(err)) ||
+	if (!caller ||
+	    rf_config_load_in_force(&config, RF_CONFIG_PATH, NULL, NULL, err, sizeof(err)) ||
 	    !config.hosts || rf_config_find_host(&config, caller))
 		return 0;
 	return fail(RF_EXIT_UNSAFE,
@@ -199,7 +201,8 @@ void operation_store_ssh_command(const char *command, bool on_all_hosts)
 	struct host_list hosts;
 	char err[512], line[1024];
 
-	if (!command || rf_config_load(&config, RF_CONFIG_PATH, NULL, NULL, err, sizeof(err)))
+	if (!command ||
+	    rf_config_load_in_force(&config, RF_CONFIG_PATH, NULL, NULL, err, sizeof(err)))
 		return;
 	if (!hosts_ssh_option)
 		note("This host adopts the cluster's ssh command `%s`. To change it, "
