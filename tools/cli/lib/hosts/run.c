@@ -201,8 +201,8 @@ static int run_attempt(struct attempt *a)
 	return wait_for_attempt(a, start_attempt(a));
 }
 
-/* Shows the text of a forced command, with which cloud images reject a login of root. */
-static void report_login_text(const struct attempt *a)
+/* Adds the text of a forced command, with which cloud images reject a login of root. */
+static void describe_login_text(const struct attempt *a, FILE *out)
 {
 	size_t bytes;
 	char *text = read_memory_file(a->fd[1], 0, &bytes), *line = NULL, *rest = text;
@@ -213,30 +213,99 @@ static void report_login_text(const struct attempt *a)
 	for (char *next; (next = strsep(&rest, "\r\n"));)
 		line = next[strspn(next, " ")] ? next : line;
 	if (line)
-		note("%s: The login printed this text instead of running the command: %s",
-		     a->host->name, rf_utf8_make_printable(line));
+		fprintf(out, "The login printed this text instead of running the command: %s\n",
+			rf_utf8_make_printable(line));
 	explicit_bzero(text, bytes);
 	free(text);
 }
 
-/* Returns the result for a remote command that has not started. */
-static int explain_failed_login(struct attempt *a, int status)
+static bool has_printed(int fd, const char *words)
 {
-	copy_remote_errors(a);
-	if (a->has_logged_in)
-		return HOST_NOT_ROOT;
-	report_login_text(a);
-	return status == HOST_TIMED_OUT ? HOST_LOGIN_TIMED_OUT : status ?: HOST_NOT_RUN;
+	size_t bytes;
+	char *text = read_memory_file(fd, 0, &bytes);
+	const bool is_found = memmem(text, bytes, words, strlen(words));
+
+	explicit_bzero(text, bytes);
+	free(text);
+	return is_found;
 }
 
-/* Selects the next way to run a command that has not started. Returns false if there is none.
- */
-static bool try_next_route(const struct attempt *a, int status)
+/* The attempts that have not started the command. Any of them may show the real cause. */
+struct login_failures {
+	FILE *stream;
+	char *text;
+	size_t bytes;
+	int status;     /* The result of the first attempt among those that got furthest. */
+	unsigned stage; /* How far that attempt got; 0 = no attempt has failed. */
+};
+
+/* Adds the messages of an attempt, unless an earlier attempt has printed the same. */
+static void add_login_failure(struct login_failures *f, const struct attempt *a, int status,
+			      bool has_terminal)
 {
-	if (a->output_start >= 0 || status == HOST_TIMED_OUT)
+	const bool is_unreachable = status == HOST_UNREACHABLE || status == HOST_TIMED_OUT;
+	const unsigned stage = a->has_logged_in ? 3 : is_unreachable ? 1 : 2;
+	size_t bytes;
+	char *text, *errors = read_memory_file(a->fd[2], 0, &bytes);
+	FILE *out = check_alloc(open_memstream(&text, &bytes));
+
+	fprintf(out, "%s%s", errors, *errors && strchr(errors, 0)[-1] != '\n' ? "\n" : "");
+	/* A terminal echoes the input, which can contain a password or the cluster key. */
+	if (has_terminal)
+		fputs(SSH_TERMINAL_LINE "\n", out);
+	else if (!a->has_logged_in)
+		describe_login_text(a, out);
+	if (fclose(out) || fflush(f->stream))
+		check_alloc(NULL);
+	if (!strstr(f->text, text)) {
+		ssh_describe_route(a->route, f->stream);
+		fprintf(f->stream, " failed: %s", text);
+	}
+	free(errors);
+	free(text);
+	if (stage <= f->stage)
+		return;
+	f->stage = stage;
+	f->status = a->has_logged_in           ? HOST_NOT_ROOT
+		    : status == HOST_TIMED_OUT ? HOST_LOGIN_TIMED_OUT
+					       : status ?: HOST_NOT_RUN;
+}
+
+/*
+ * Records a command that has not started, and selects the next way to run it. Returns false if
+ * the command has started or there is no other way.
+ */
+static bool try_next_route(const struct attempt *a, int status, struct login_failures *f)
+{
+	bool has_terminal;
+
+	if (a->output_start >= 0)
 		return false;
+	has_terminal = has_printed(a->fd[1], SSH_TERMINAL_LINE);
+	add_login_failure(f, a, status, has_terminal);
+	if (status == HOST_TIMED_OUT)
+		return false;
+	if (!a->route->overrides_session &&
+	    (has_terminal || has_printed(a->fd[2], SSH_REMOTE_COMMAND_TEXT))) {
+		a->route->overrides_session = true;
+		return true;
+	}
 	return a->has_logged_in ? ssh_try_next_sudo(a->route, !a->command->may_lack_root)
 				: ssh_try_next_login(a->route);
+}
+
+/* Passes the messages of the failed attempts to the caller or to the user. */
+static void report_login_failures(const struct attempt *a, const char *text,
+				  struct host_output *output)
+{
+	char *own = output->errors;
+
+	if (!a->command->captures_errors)
+		fputs(text, stderr);
+	else if (asprintf(&output->errors, "%s%s", text, own) < 0)
+		check_alloc(NULL);
+	else
+		free(own);
 }
 
 int host_run_process(const struct host *host, const struct host_command *command,
@@ -244,18 +313,22 @@ int host_run_process(const struct host *host, const struct host_command *command
 {
 	struct attempt a = {host, command, host->is_local ? NULL : ssh_find_route(host->name),
 			    .fd = {-1, -1, -1}};
+	struct login_failures failures = {0};
 	size_t error_bytes;
 	int status;
 
+	failures.stream = check_alloc(open_memstream(&failures.text, &failures.bytes));
 	/* ssh would interpret a name that begins with a dash as an option. */
 	if (a.route && (!*host->name || host->name[*host->name == '['] == '-'))
 		status = fail(HOST_UNREACHABLE, "'%s' is not a valid host name.", host->name);
 	else
-		for (status = run_attempt(&a); try_next_route(&a, status);
+		for (status = run_attempt(&a); try_next_route(&a, status, &failures);
 		     status = run_attempt(&a))
 			close_attempt(&a);
+	if (fclose(failures.stream))
+		check_alloc(NULL);
 	if (a.output_start < 0)
-		status = explain_failed_login(&a, status);
+		status = failures.status;
 	else if (a.route && a.route->sudo == SUDO_OMITTED && status == EXIT_FAILURE)
 		status = HOST_NOT_ROOT;
 	else if (a.route && status == SSH_EXIT_OUTDATED &&
@@ -263,7 +336,11 @@ int host_run_process(const struct host *host, const struct host_command *command
 		status = HOST_OUTDATED;
 	hosts_has_logged_in |= a.output_start > 0;
 	output->text = read_memory_file(a.fd[1], a.output_start, &output->bytes);
-	output->errors = read_memory_file(a.fd[2], a.errors_copied, &error_bytes);
+	output->errors = read_memory_file(a.fd[2], a.output_start < 0 ? -1 : a.errors_copied,
+					  &error_bytes);
+	if (a.output_start < 0 || status == HOST_NOT_ROOT)
+		report_login_failures(&a, failures.text, output);
+	free(failures.text);
 	close_attempt(&a);
 	return status;
 }

@@ -14,16 +14,17 @@
 #include "tools/cli/output.h"
 
 #define ANCESTORS_MAX 8
+/* The command line takes precedence over ssh_config(5), and a later -T over -t. */
+#define SESSION_OPTIONS " -T -o RemoteCommand=none"
 #define QUOTE_TOKEN(token) #token
 #define QUOTE(macro) QUOTE_TOKEN(macro)
 /*
  * The login shell may be csh or fish, so it only starts a POSIX shell. The second script
  * ignores the loss of the connection, so that a step that has begun is completed.
  */
-#define LOGIN_SCRIPT                                                                         \
-	"[ -t 1 ] && echo A terminal would corrupt the data. Remove -t from --ssh. && exit " \
-	"1; "                                                                                \
-	"PATH=$PATH:/usr/bin:/bin; echo; echo ringfence-login; "                             \
+#define LOGIN_SCRIPT                                             \
+	"[ -t 1 ] && echo " SSH_TERMINAL_LINE " && exit 1; "     \
+	"PATH=$PATH:/usr/bin:/bin; echo; echo ringfence-login; " \
 	"[ \"$(id -u)\" = 0 ] || set -- %s \"$@\"; exec \"$@\""
 #define SKIP_SCRIPT "until [ \"$l\" = " SSH_INPUT_MARK " ]; do read -r l || break; done; "
 #define START_SCRIPT                                                            \
@@ -113,6 +114,7 @@ bool ssh_try_next_login(struct ssh_route *r)
 {
 	const bool has_fallback = !hosts_ssh_option && strcmp(hosts_get_ssh_command(), "ssh");
 
+	r->overrides_session = false;
 	if (r->user == LOGIN_ROOT_QUIETLY || (r->user == LOGIN_SUDO_USER && ssh_can_prompt())) {
 		r->user++;
 		return true;
@@ -137,6 +139,16 @@ bool ssh_try_next_sudo(struct ssh_route *r, bool needs_root)
 	explicit_bzero(r->password, sizeof(r->password));
 	r->sudo = needs_root || r->sudo == SUDO_OMITTED ? SUDO_WITHOUT_PASSWORD : SUDO_OMITTED;
 	return r->sudo == SUDO_OMITTED;
+}
+
+void ssh_describe_route(const struct ssh_route *r, FILE *out)
+{
+	const struct passwd *user = r->user == LOGIN_SUDO_USER ? find_sudo_user() : NULL;
+
+	fprintf(out, "`%s%s %s`", r->is_plain ? "ssh" : hosts_get_ssh_command(),
+		r->overrides_session ? SESSION_OPTIONS : "", r->host);
+	if (user)
+		fprintf(out, " as the local user %s", user->pw_name);
 }
 
 static void remove_control_directories(void)
@@ -260,6 +272,7 @@ void ssh_exec(const struct ssh_route *r, const char *ssh, const char *const *arg
 	/* ssh does not accept the brackets around an IPv6 address. */
 	host = *r->host == '[' && r->host[length - 1] == ']' ? strndup(r->host + 1, length - 2)
 							     : r->host;
-	rf_exec("sh", (char *const *)HOST_ARGV("sh", "-c", "eval \"exec $1\" '\"$2\" \"$3\"'",
-					       "sh", ssh, host, line));
+	rf_exec("sh", (char *const *)HOST_ARGV("sh", "-c", "eval \"exec $1$4\" '\"$2\" \"$3\"'",
+					       "sh", ssh, host, line,
+					       r->overrides_session ? SESSION_OPTIONS : ""));
 }

@@ -6,11 +6,19 @@
 #ifndef RF_TOOLS_CLI_LIB_HOSTS_SSH_H
 #define RF_TOOLS_CLI_LIB_HOSTS_SSH_H
 
+#include <stdio.h>
+
 #include "hosts.h"
 
 /* The remote side prints these lines after the login, and just before the command as root. */
 #define SSH_LOGIN_LINE "ringfence-login\n"
 #define SSH_START_LINE "ringfence-start\n"
+/* The remote side prints this line and exits if its output is a terminal. */
+#define SSH_TERMINAL_LINE                                                               \
+	"A terminal would corrupt the data. Remove -t from --ssh, and RequestTTY from " \
+	"ssh_config."
+/* OpenSSH prints this text if ssh_config has a RemoteCommand (main() in its ssh.c). */
+#define SSH_REMOTE_COMMAND_TEXT "Cannot execute command-line and remote command"
 /* The remote side exits with this status instead of running a release before 0.4.0. */
 #define SSH_EXIT_OUTDATED 128
 /*
@@ -33,6 +41,8 @@ struct ssh_route {
 	 */
 	enum ssh_user { LOGIN_ROOT_QUIETLY, LOGIN_SUDO_USER, LOGIN_SELF } user;
 	bool is_plain; /* Use ssh instead of the stored command. */
+	/* Override the settings for interactive logins, RequestTTY and RemoteCommand. */
+	bool overrides_session;
 	enum { SUDO_WITHOUT_PASSWORD, SUDO_WITH_PASSWORD, SUDO_OMITTED } sudo;
 	char password[256]; /* The password for sudo, with a newline, or "". */
 };
@@ -42,6 +52,8 @@ struct ssh_route *ssh_find_route(const char *host);
 bool ssh_try_next_login(struct ssh_route *route);
 /* Advances to the next way to become root, which may ask for a password. */
 bool ssh_try_next_sudo(struct ssh_route *route, bool needs_root);
+/* Prints the command and the local user of a route, for a message. */
+void ssh_describe_route(const struct ssh_route *route, FILE *out);
 /* Returns the ssh command of a route, which the caller passes to ssh_exec() after a fork. */
 const char *ssh_prepare(const struct ssh_route *route);
 void ssh_exec(const struct ssh_route *route, const char *ssh, const char *const *argv);
