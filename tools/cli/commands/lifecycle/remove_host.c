@@ -234,7 +234,8 @@ static int delete_host_notes(const struct removal *r)
 {
 	static const char pattern[] =
 		"{" HOSTS_SSH_FILE "," OPERATION_JOIN_FILE "," OPERATION_RETIRE_FILE
-		",/var/lib/ringfence/{config,epochs,ran}-*,/run/ringfence/epochs-*}";
+		",/var/lib/ringfence/{config-*,drained,epochs-*,ran-*},/run/ringfence/"
+		"epochs-*}";
 	glob_t found;
 	int rc = 0;
 
