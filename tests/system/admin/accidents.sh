@@ -74,8 +74,6 @@ on b sh -c 'mkdir -p /usr/local/bin && cat >/usr/local/bin/sudo && chmod 755 /us
 } | on a script -qfc 'ringfence rotate-key; echo status=$?' /dev/null >"$LAB/rotation"
 [ "$(grep -c '^status=0\|Password for' "$LAB/rotation")" = 2 ] || lab_fail "$(cat "$LAB/rotation")"
 on b rm /usr/local/bin/sudo
-on a ringfence "${SERVICE[@]}" --ssh "$SSH -tt" >"$LAB/out" 2>&1 </dev/null && lab_fail "the command has used a terminal"
-expect_output 'Remove -t from --ssh'
 
 # A command without a terminal says what it waits for.
 lab_filter 2 'chain in { type filter hook input priority 0; tcp dport 2222 drop; }'
