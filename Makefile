@@ -178,6 +178,7 @@ endif
 # ---- build fragments ----
 
 include daemon/build.mk
+include daemon/service/steps/build.mk
 include fence/build.mk
 include fence/dm/build.mk
 include tools/common/build.mk

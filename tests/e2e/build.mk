@@ -13,6 +13,7 @@ $(eval $(call rf_program,rf-hold,tests/lib/freeze.c,,))
 $(eval $(call rf_program,rf-lock-client,tests/lib/lock_client.c,libringfence,))
 $(eval $(call rf_program,rf-lun-user,tests/lib/lun_user.c,librf-fencer $(RF_LIB),))
 $(eval $(call rf_program,rf-relay,tests/lib/lossy_relay.c,,))
+$(eval $(call rf_program,rf-step,tests/lib/step.c,librf-steps libringfence $(RF_LIB),))
 
 # Tests load these libraries with LD_PRELOAD. They are not installed.
 $(B)/lib/rf-clockshift.so: $(B)/obj/tests/lib/clockshift.o
@@ -54,6 +55,8 @@ E2E_TESTS := \
 	tests/e2e/nbd-proxy.sh \
 	tests/e2e/nbd-volumes.sh \
 	tests/e2e/device-expiry.sh \
+	tests/e2e/service-storage.sh \
+	tests/e2e/service-addresses.sh \
 	tests/e2e/data-path.sh \
 	tests/e2e/group.sh \
 	tests/e2e/group-maintenance.sh \

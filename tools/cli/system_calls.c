@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/service/service_parts.h"
 #include "daemon/service/stop/addresses.h"
 #include "daemon/service/stop/shutdown.h"
 #include "daemon/service/stop/writeback.h"
@@ -52,9 +53,9 @@ static int write_back_volume(const char *volume)
 	return rf_writeback_run(&w, error) ? 0 : fail(RF_EXIT_IO, "%s", error);
 }
 
-static int drop_address(const struct service_address *address, const char *text)
+static int drop_address(const struct service_address *a, const char *text)
 {
-	errno = -rf_address_drop(address);
+	errno = -rf_address_drop(&(struct rf_service_address){a->family, a->prefix, a->ip, ""});
 	return errno ? fail(RF_EXIT_IO, "Failed to remove the address %s: %m", text) : 0;
 }
 

@@ -80,8 +80,8 @@ bool rf_filesystems_get_type(const struct rf_service *s, unsigned index, char ty
 
 /*
  * Adds the addresses, and removes those that the service no longer lists. Call it again
- * whenever the addresses or `takeover_ms` change, or the addresses are BROKEN. It does not wait
- * for storage, and normally takes about a millisecond.
+ * whenever the addresses or `takeover_ms` change, or the addresses are BROKEN. It changes
+ * nothing unless the daemon confirms the leadership, and does not wait for storage.
  *
  * A process then announces each new address, adds a lost one again, and removes them all if
  * the daemon reports that the leadership has ended.

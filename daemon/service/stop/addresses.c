@@ -13,12 +13,14 @@
 
 #include "addresses.h"
 #include "daemon/lib/sys/netlink.h"
+#include "daemon/service/interface.h"
+#include "daemon/service/step_records.h"
 
 #define CONNECTED_STATES \
 	~(1u << TCP_LISTEN | 1u << TCP_CLOSE | 1u << TCP_TIME_WAIT | 1u << TCP_SYN_RECV)
 
 /* An IPv6 socket also accepts IPv4 connections, with an IPv4-mapped address. */
-static bool uses_address(const struct inet_diag_msg *m, const struct service_address *a)
+static bool uses_address(const struct inet_diag_msg *m, const struct rf_service_address *a)
 {
 	const __be32 *source = m->id.idiag_src;
 
@@ -54,7 +56,7 @@ static int reset_connection(const struct nlmsghdr *h, void *address)
 	return MNL_CB_OK;
 }
 
-static void reset_connections(const struct service_address *a, uint8_t family)
+static void reset_connections(const struct rf_service_address *a, uint8_t family)
 {
 	struct rf_netlink_request q;
 
@@ -62,11 +64,7 @@ static void reset_connections(const struct service_address *a, uint8_t family)
 	rf_netlink_send(NETLINK_SOCK_DIAG, &q, reset_connection, (void *)a);
 }
 
-/*
- * Deleting the first IPv4 address of a network deletes the others too, unless this setting is
- * on (Documentation/networking/ip-sysctl.rst in the kernel).
- */
-static void promote_secondary_addresses(const char *interface)
+void rf_promote_secondary_addresses(const char *interface)
 {
 	char path[80];
 	int fd;
@@ -80,43 +78,52 @@ static void promote_secondary_addresses(const char *interface)
 	close(fd);
 }
 
-int rf_address_drop(const struct service_address *a)
+int rf_address_drop(const struct rf_service_address *a)
 {
 	struct rf_netlink_request q;
 	struct ifaddrmsg *m = rf_netlink_begin(&q, RTM_DELADDR, NLM_F_ACK, sizeof(*m));
 	char interface[IF_NAMESIZE];
-	int rc = service_address_find(a, interface);
+	int rc = rf_address_find(a, interface);
 
 	if (rc <= 0)
 		return rc;
 	if (a->family == AF_INET) {
-		promote_secondary_addresses(interface);
+		rf_promote_secondary_addresses(interface);
 		reset_connections(a, AF_INET);
 	}
 	reset_connections(a, AF_INET6);
 	m->ifa_family = (uint8_t)a->family;
 	m->ifa_prefixlen = (uint8_t)a->prefix;
 	m->ifa_index = if_nametoindex(interface);
-	mnl_attr_put(q.header, IFA_LOCAL, a->family == AF_INET ? 4 : sizeof(a->ip), &a->ip);
+	mnl_attr_put(q.header, IFA_LOCAL, rf_address_bytes(a), &a->ip);
 	rc = rf_netlink_send(NETLINK_ROUTE, &q, NULL, NULL);
-	/* The daemon and a unit can remove the same address at once. */
-	return rc == -EADDRNOTAVAIL && !service_address_find(a, interface) ? 0 : rc;
+	/* The daemon and the supervisor can remove the same address at once. */
+	return rc == -EADDRNOTAVAIL && !rf_address_find(a, interface) ? 0 : rc;
 }
 
-static void drop_service_addresses(const struct service *s, void *volume)
+/* The keeper stops first, because a renewal would add an address again. */
+int rf_service_addresses_drop(const char *volume, const char *service)
 {
-	struct service_part part;
+	const int keeper_rc = rf_keeper_stop(rf_service_record(volume, service, "keeper"));
+	struct rf_address_records r;
+	int rc = rf_address_records_load(&r, volume, service);
 
-	for (unsigned i = 0; i < s->files && !strcmp(s->volume, volume); i++) {
-		if (!strstr(s->file[i].path, "-announce.service"))
-			continue;
-		service_part_load(&s->file[i], &part);
-		for (unsigned k = 0; part.kind == PART_ADDRESSES && k < part.addresses; k++)
-			rf_address_drop(&part.address[k]);
-	}
+	if (rc == -ENOENT)
+		return keeper_rc;
+	for (unsigned i = 0; i < r.count; i++)
+		rc = rf_address_drop(&r.address[i]) ?: rc;
+	if (!rc && !keeper_rc)
+		unlink(rf_service_record(volume, service, "addresses"));
+	return rc ?: keeper_rc;
+}
+
+static void drop_service_addresses(void *unused, const char *volume, const char *service)
+{
+	(void)unused;
+	rf_service_addresses_drop(volume, service);
 }
 
 void rf_addresses_drop(const char *volume)
 {
-	service_for_each(drop_service_addresses, (void *)volume);
+	rf_records_visit(volume, "addresses", drop_service_addresses, NULL);
 }

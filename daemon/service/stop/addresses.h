@@ -3,14 +3,21 @@
 #ifndef RF_DAEMON_SERVICE_STOP_ADDRESSES_H
 #define RF_DAEMON_SERVICE_STOP_ADDRESSES_H
 
-#include "daemon/service/service_parts.h"
+#include "daemon/service/definition.h"
 
 /*
  * Resets the TCP connections of an address, so that its clients wait for no timeout, and then
  * removes the address. Returns 0, also if the host does not have the address, or -errno.
  */
-int rf_address_drop(const struct service_address *address);
-/* Drops the addresses of all services on a volume. */
+int rf_address_drop(const struct rf_service_address *address);
+/* Drops the recorded addresses of a service, and stops their keeper. Returns 0 or -errno. */
+int rf_service_addresses_drop(const char *volume, const char *service);
+/* Does the same for all services on a volume. */
 void rf_addresses_drop(const char *volume);
+/*
+ * Keeps the other IPv4 addresses of a network when its first one is deleted or expires
+ * (promote_secondaries in Documentation/networking/ip-sysctl.rst of the kernel).
+ */
+void rf_promote_secondary_addresses(const char *interface);
 
 #endif
