@@ -12,10 +12,6 @@ lab_disk data 8
 LAB_DATA=$LAB_DEV
 STEP_KEYS=(unit=app)
 
-lab_conf_more() {
-	printf '[hooks]\nstop-timeout = 1 s\n'
-}
-
 mkdir "$LAB/bin"
 cat >"$LAB/bin/ringfence-fencer" <<END
 #!/bin/sh
@@ -51,13 +47,16 @@ check_cut_before_next_leader() {
 	expect_output 'were cut off'
 }
 
-# The devices stay open for the unmount, and also while the cut fails.
+# The devices stay open while a program stops, and the volume is not released while the cut fails.
 hand_over() {
 	local handover
+	touch "$LAB/stuck" "$LAB/working"
+	tool "$LAB_LEADER" run vol0 -- sh -c "trap : TERM; touch $LAB/started; while [ -e $LAB/working ]; do sleep 0.1; done" &
+	must 10 "the program runs" test -e "$LAB/started"
 	tool "$LAB_LEADER" handover vol0 --timeout 30s &
 	handover=$!
-	never 1 "the map was cut off during the orderly stop" is_cut_off
-	touch "$LAB/stuck"
+	never 1 "the map was cut off during the orderly stop" step_gives $BROKEN devices-observe
+	rm "$LAB/working"
 	step $BUSY devices-cut
 	never 1 "the volume was released with an open map" lab_is_leader $((3 - LAB_LEADER))
 	rm "$LAB/stuck"

@@ -8,7 +8,7 @@ lab_use restart
 
 lab_needs ss python3
 export LAB_FENCE=expiry
-lab_begin 1 --heartbeat 200ms --suspect 1500ms --isolation 15s --lease 15s --grace 1s
+lab_begin 1 --heartbeat 200ms --suspect 1500ms --isolation 15s --lease 15s --in-flight 15s --grace 1s
 lab_add_address "$LAB_TAG-b" br0 192.0.2.100/24 2001:db8::100/64
 lab_nodes 1
 must 30 "a leader" lab_find_leader

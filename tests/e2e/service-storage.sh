@@ -6,7 +6,7 @@
 
 lab_needs nbdfuse mkfs.ext4 mkfs.xfs xfs_io sfdisk fsfreeze
 [ -w /dev/fuse ] || lab_skip "needs /dev/fuse"
-LAB_MIB=400 lab_begin 2 --quorum survivors --heartbeat 200ms --suspect 5s --isolation 10s --lease 10s --in-flight 5s --slot-timeout 5s
+LAB_MIB=400 lab_begin 2 --quorum survivors --heartbeat 200ms --suspect 5s --isolation 10s --lease 10s --in-flight 10s --slot-timeout 5s
 lab_target
 lab_nodes 1 2
 must 30 "a leader" lab_find_leader

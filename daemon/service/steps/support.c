@@ -118,19 +118,19 @@ int step_run(const char *const *argv, uint32_t limit_ms, struct step_output *out
 	return status;
 }
 
+static bool is_program_installed(const char *name)
+{
+	for (char *rest = strdupa(getenv("PATH") ?: RF_PROGRAM_PATH); rest;)
+		if (!access(rf_record_path("%s/%s", strsep(&rest, ":"), name), X_OK))
+			return true;
+	return false;
+}
+
 enum rf_step_result step_need_programs(const char *const *names, char text[RF_STEP_TEXT_BYTES])
 {
-	char why[RF_PROGRAM_TEXT_BYTES];
-	struct rf_program program;
-
-	for (; *names; names++) {
-		if (rf_program_examine(&program, *names, why))
-			continue;
-		if (errno == ENOENT)
-			return step_fail(text, "The program %s is missing. Install it.",
-					 *names);
-		return step_fail(text, "%s", why);
-	}
+	for (; *names; names++)
+		if (!is_program_installed(*names))
+			return step_fail(text, "The program %s is missing. Install it.", *names);
 	return RF_STEP_OK;
 }
 
