@@ -239,6 +239,7 @@ struct edit {
 	char value[SERVICE_VALUE_BYTES];
 	struct rf_service given;             /* Holds the parsed value. */
 	bool is_present[RF_SERVICE_IDS_MAX]; /* The file has this entry of the value. */
+	char first_mount[RF_SERVICE_PATH_BYTES];
 	const char *newline;
 	FILE *out;
 };
@@ -271,6 +272,19 @@ static int parse_assignment(struct edit *e, const char *assignment, char *error)
 	return 0;
 }
 
+/* Spells a mount or a bind as the validation of the whole file would. */
+static const char *resolve_entry(const struct edit *e, char entry[SERVICE_VALUE_BYTES])
+{
+	const size_t n = strlen(e->first_mount);
+
+	if (e->key->type == &service_type_mount && !strncmp(entry, "1:", 2))
+		return entry + 2;
+	if (e->key->type == &service_type_bind && n && !strncmp(entry, e->first_mount, n) &&
+	    entry[n] == '/')
+		return entry + n + 1;
+	return entry;
+}
+
 /* Returns true if the value of the edit has this entry, in any spelling, and records that. */
 static bool match_entry(struct edit *e, const char *entry)
 {
@@ -283,7 +297,7 @@ static bool match_entry(struct edit *e, const char *entry)
 	service_key_format(e->key, &scratch, 0, present);
 	for (unsigned i = 0; i < service_key_count(e->key, &e->given); i++) {
 		service_key_format(e->key, &e->given, i, given);
-		if (!strcmp(given, present))
+		if (!strcmp(resolve_entry(e, given), resolve_entry(e, present)))
 			return e->is_present[i] = true;
 	}
 	return false;
@@ -367,6 +381,18 @@ static bool has_key(const struct line *l, const struct service_key *k)
 	return l->kind == LINE_SETTING && !strcasecmp(l->key, k->name);
 }
 
+static void find_first_mount(struct edit *e, const char *text)
+{
+	char ignored[RF_SERVICE_ERROR_BYTES];
+	struct rf_service scratch = {0};
+	struct line l;
+
+	for (const char *end = strchr(text, 0); !scratch.mounts && read_line(&l, &text, end);)
+		if (has_key(&l, service_key_find("mount", ignored)))
+			rf_service_set(&scratch, l.key, l.value, ignored);
+	strcpy(e->first_mount, scratch.mount->path);
+}
+
 static void edit_lines(struct edit *e, const char *text)
 {
 	const char *end = strchr(text, 0), *last = NULL;
@@ -402,6 +428,7 @@ int rf_service_edit(char **text, const char *assignment, char error[RF_SERVICE_E
 	e.out = open_memstream(&result, &bytes);
 	if (!e.out)
 		abort();
+	find_first_mount(&e, *text);
 	edit_lines(&e, *text);
 	if (fclose(e.out))
 		abort();
