@@ -7,7 +7,8 @@ $(eval $(call rf_archive,librf-format,$(call rf_sources,daemon/lib/format)))
 $(eval $(call rf_archive,librf-core,$(call rf_sources,daemon/core)))
 
 $(eval $(call rf_archive,librf-shared,\
-	$(call rf_sources,daemon/lib $(addprefix daemon/lib/,area array cache config inflight log status sys) daemon/service daemon/service/stop),\
+	$(call rf_sources,daemon/lib $(addprefix daemon/lib/,area array cache config inflight log status sys) \
+		daemon/service $(addprefix daemon/service/,checks stop systemd)),\
 	devmapper inih libmnl libsodium libsystemd mount))
 
 # tests/sim/daemon loads the same objects under a simulated kernel.
@@ -15,6 +16,8 @@ RF_DAEMON_SOURCES := $(call rf_sources,daemon $(addprefix daemon/,\
 	control faults health hooks io locks metrics migrate net node reload restart roles state stop storage watchdog))
 
 $(eval $(call rf_program,ringfenced,$(RF_DAEMON_SOURCES),librf-core $(RF_LIB),liburing libsodium inih))
+
+$(eval $(call rf_program,ringfence-generator,$(call rf_sources,daemon/generator),$(RF_LIB),inih))
 
 # The unit tests link against this archive, which holds the daemon without main().
 $(eval $(call rf_archive,librf-daemon,$(filter-out daemon/main.c,$(RF_DAEMON_SOURCES))))

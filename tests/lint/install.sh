@@ -33,7 +33,7 @@ expected() {
 	echo "755 usr/sbin/ringfence-exporter"
 	echo "755 usr/bin/ringfence"
 	for f in tools/integration/grafana/*; do echo "644 usr/share/ringfence/${f##*/}"; done
-	echo "755 usr/libexec/ringfence/ringfence-fencer"
+	for f in fencer generator; do echo "755 usr/libexec/ringfence/ringfence-$f"; done
 	echo "755 ${plugins#/}/nbdkit-ringfence-plugin.so"
 	echo "755 usr/share/ringfence/keepalived/notify"
 	echo "755 usr/share/ringfence/keepalived/leads"
@@ -73,6 +73,11 @@ for program in usr/sbin/ringfenced usr/sbin/ringfence-exporter usr/bin/ringfence
 	"$inst/$program" --version
 done
 ! command -v man >/dev/null || MANPATH=$inst/usr/share/man man ringfence-move | grep -c 'EVERYDAY COMMANDS'
+# systemd runs the generator through its link.
+mkdir "$inst/generated"
+"$inst/usr/lib/systemd/system-generators/ringfence-generator" "$inst/generated"
+test -e "$inst/generated/ringfence.stamp"
+rm -r "$inst/generated"
 bash -n "$inst/usr/share/bash-completion/completions/ringfence"
 
 # Without pandoc, everything but the manual pages is installed.

@@ -26,6 +26,9 @@ _TABLE: list[tuple[str, str]] = [
     # The services of this host, which the daemon and the command both inspect and stop
     ("daemon/service", "lib/config lib/format"),
     ("daemon/service/stop", "daemon/service daemon/lib/cache"),
+    ("daemon/service/checks", "daemon/service"),
+    ("daemon/service/systemd", "checks stop"),
+    ("daemon/generator", "service/systemd"),
 
     # The protocol, and the I/O that it needs
     ("daemon/core", "lib/format"),
@@ -63,11 +66,12 @@ _TABLE: list[tuple[str, str]] = [
 
     # The tools use the on-disk records and the control socket.
     ("tools/libringfence", "daemon/lib/cache"),
+    ("daemon/service/steps", "stop tools/libringfence"),
     ("tools/lvm", "libringfence daemon/lib/area"),
     ("tools/common", "libringfence daemon/lib/format daemon/lib/status daemon/lib/sys"),
     ("tools/exporter", "common"),
     ("tools/packaging", "daemon/lib/config"),
-    ("tools/cli", "daemon/lib/config daemon/lib/status daemon/service/stop common"),
+    ("tools/cli", "daemon/lib/config daemon/lib/status daemon/service/systemd common"),
     # The code that commands share
     ("tools/cli/lib/disk", "tools/cli daemon/lib/area"),
     ("tools/cli/lib/run", "tools/common"),

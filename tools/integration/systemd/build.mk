@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Installs the systemd units, the udev rule, the journal catalog, and the hook that starts and stops
+# Installs the systemd units and their generator, the udev rule, the journal catalog, and the hook that starts and stops
 # ringfence-leader@.target.
 
 UNITDIR ?= $(PREFIX)/lib/systemd/system
+GENERATORDIR ?= $(UNITDIR)-generators
 SYSUSERSDIR ?= $(PREFIX)/lib/sysusers.d
 TMPFILESDIR ?= $(PREFIX)/lib/tmpfiles.d
 UDEVRULESDIR ?= $(PREFIX)/lib/udev/rules.d
@@ -36,7 +37,10 @@ $(B)/ringfence.catalog: tools/integration/systemd/catalog tools/integration/syst
 install: install-systemd
 
 # Without DESTDIR, this target also creates the group and the directories that the units need.
-install-systemd: $(B)/ringfence.catalog
+install-systemd: $(B)/ringfence.catalog $(B)/bin/ringfence-generator
+	$(call rf_install,0755,$(LIBEXECDIR),$(B)/bin/ringfence-generator)
+	@mkdir -p $(DESTDIR)$(GENERATORDIR)
+	@ln -sfr $(DESTDIR)$(LIBEXECDIR)/ringfence-generator $(DESTDIR)$(GENERATORDIR)/
 	$(foreach u,$(RF_UNITS),$(call rf_install_paths,$(UNITDIR),$(u),tools/integration/systemd/$(u)))
 	$(call rf_install_paths,$(SYSUSERSDIR),ringfence.conf,tools/integration/systemd/sysusers.conf)
 	$(call rf_install_paths,$(TMPFILESDIR),ringfence.conf,tools/integration/systemd/tmpfiles.conf)
