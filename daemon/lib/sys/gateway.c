@@ -18,7 +18,14 @@ struct probe_link {
 	int index;
 	uint8_t mac[ETH_ALEN];
 	long long until_ms;
+	struct rf_neighbors *owners; /* Is NULL if the first reply ends the probe. */
 };
+
+static void add_owner(struct rf_neighbors *owners, const uint8_t mac[ETH_ALEN])
+{
+	if (owners && owners->count < sizeof(owners->mac) / sizeof(*owners->mac))
+		memcpy(owners->mac[owners->count++], mac, ETH_ALEN);
+}
 
 /* Receives the next packet that fills the buffer. Returns false after the deadline. */
 static bool receive_probe_reply(int fd, const struct probe_link *link, void *packet,
@@ -53,9 +60,14 @@ static int probe_with_arp(const struct probe_link *link, struct in_addr source,
 	memcpy(arp.arp_tpa, &target, sizeof(target));
 	if (!bind(fd, (struct sockaddr *)&to, sizeof(to)) &&
 	    sendto(fd, &arp, sizeof(arp), MSG_DONTWAIT, (struct sockaddr *)&to, sizeof(to)) > 0)
-		while (!has_replied && receive_probe_reply(fd, link, &arp, sizeof(arp)))
-			has_replied = arp.arp_op == htons(ARPOP_REPLY) &&
-				      !memcmp(arp.arp_spa, &target, sizeof(target));
+		while ((!has_replied || link->owners) &&
+		       receive_probe_reply(fd, link, &arp, sizeof(arp))) {
+			if (arp.arp_op != htons(ARPOP_REPLY) ||
+			    memcmp(arp.arp_spa, &target, sizeof(target)))
+				continue;
+			has_replied = true;
+			add_owner(link->owners, arp.arp_sha);
+		}
 	close(fd);
 	return has_replied;
 }
@@ -70,7 +82,13 @@ static int probe_with_solicitation(const struct probe_link *link, const struct i
 		uint8_t mac[ETH_ALEN];
 	} request = {.head = {.nd_ns_type = ND_NEIGHBOR_SOLICIT, .nd_ns_target = *target},
 		     .option = {ND_OPT_SOURCE_LINKADDR, 1}};
-	struct nd_neighbor_advert reply;
+	/* The reply to a multicast solicitation contains the link-layer address (RFC
+	 * 4861, 4.4). */
+	struct {
+		struct nd_neighbor_advert head;
+		struct nd_opt_hdr option;
+		uint8_t mac[ETH_ALEN];
+	} reply;
 	/* A receiver discards a solicitation with any other hop limit (RFC 4861, 7.1.1). */
 	int hops = 255, fd = socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_ICMPV6);
 	bool has_replied = false;
@@ -85,18 +103,27 @@ static int probe_with_solicitation(const struct probe_link *link, const struct i
 	setsockopt(fd, SOL_SOCKET, SO_BINDTOIFINDEX, &link->index, sizeof(link->index));
 	if (sendto(fd, &request, sizeof(request), MSG_DONTWAIT, (struct sockaddr *)&to,
 		   sizeof(to)) > 0)
-		while (!has_replied && receive_probe_reply(fd, link, &reply, sizeof(reply)))
-			has_replied = reply.nd_na_type == ND_NEIGHBOR_ADVERT &&
-				      IN6_ARE_ADDR_EQUAL(&reply.nd_na_target, target);
+		while ((!has_replied || link->owners) &&
+		       receive_probe_reply(fd, link, &reply,
+					   link->owners ? sizeof(reply) : sizeof(reply.head))) {
+			if (reply.head.nd_na_type != ND_NEIGHBOR_ADVERT ||
+			    !IN6_ARE_ADDR_EQUAL(&reply.head.nd_na_target, target))
+				continue;
+			has_replied = true;
+			if (link->owners && reply.option.nd_opt_type == ND_OPT_TARGET_LINKADDR)
+				add_owner(link->owners, reply.mac);
+		}
 	close(fd);
 	return has_replied;
 }
 
 /* Runs the probe. `fd` is a UDP socket for querying the interface, and sends no packet. */
-static int probe_through_interface(int fd, const struct rf_gateway *g, int timeout_ms)
+static int probe_through_interface(int fd, const struct rf_gateway *g, int timeout_ms,
+				   struct rf_neighbors *owners)
 {
 	struct probe_link link = {.index = (int)if_nametoindex(g->interface),
-				  .until_ms = rf_boot_ms() + timeout_ms};
+				  .until_ms = rf_boot_ms() + timeout_ms,
+				  .owners = owners};
 	struct sockaddr_in target = {.sin_family = AF_INET}, source = {0};
 	socklen_t bytes = sizeof(source);
 	struct in6_addr target6;
@@ -122,13 +149,19 @@ static int probe_through_interface(int fd, const struct rf_gateway *g, int timeo
 	return probe_with_arp(&link, source.sin_addr, target.sin_addr);
 }
 
-int rf_gateway_probe(const struct rf_gateway *gateway, int timeout_ms)
+int rf_gateway_list_owners(const struct rf_gateway *gateway, int timeout_ms,
+			   struct rf_neighbors *owners)
 {
 	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0), rc;
 
 	if (fd < 0)
 		return -errno;
-	rc = probe_through_interface(fd, gateway, timeout_ms);
+	rc = probe_through_interface(fd, gateway, timeout_ms, owners);
 	close(fd);
 	return rc;
+}
+
+int rf_gateway_probe(const struct rf_gateway *gateway, int timeout_ms)
+{
+	return rf_gateway_list_owners(gateway, timeout_ms, NULL);
 }

@@ -7,6 +7,7 @@
 #define RF_DAEMON_LIB_SYS_GATEWAY_H
 
 #include <netinet/in.h>
+#include <stdint.h>
 
 struct rf_gateway {
 	char interface[16];
@@ -19,5 +20,14 @@ struct rf_gateway {
  * or the interface is down, or -errno if no test was possible. The caller needs CAP_NET_RAW.
  */
 int rf_gateway_probe(const struct rf_gateway *gateway, int timeout_ms);
+
+struct rf_neighbors {
+	unsigned count;
+	uint8_t mac[8][6];
+};
+
+/* Works like rf_gateway_probe(), but waits for the whole timeout and lists all who reply. */
+int rf_gateway_list_owners(const struct rf_gateway *gateway, int timeout_ms,
+			   struct rf_neighbors *owners);
 
 #endif
