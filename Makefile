@@ -90,8 +90,8 @@ UNIT_TESTS :=
 CHECK_BUILDS :=
 RF_OBJECTS :=
 
-# The archives of daemon/lib, which every program can link.
-RF_LIB := librf-shared librf-format
+# The archives of daemon/lib and daemon/service, which every program can link.
+RF_LIB := librf-checks librf-shared librf-format
 
 rf_sources = $(sort $(wildcard $(addsuffix /*.c,$(1))))
 rf_objects = $(patsubst %.c,$(B)/obj/%.o,$(1))
@@ -178,6 +178,7 @@ endif
 # ---- build fragments ----
 
 include daemon/build.mk
+include daemon/service/checks/build.mk
 include daemon/service/steps/build.mk
 include fence/build.mk
 include fence/dm/build.mk

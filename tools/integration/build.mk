@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Installs the Ansible collection, the SELinux module and the list of sosreport. Ansible searches for
-# collections in /usr/share, but not in /usr/local/share.
+# Installs the Ansible collection, the profiles, the SELinux module and the list of sosreport.
+# Ansible searches for collections in /usr/share, but not in /usr/local/share.
 
 COLLECTIONDIR ?= $(PREFIX)/share/ansible/collections/ansible_collections/ringfence/ha
 
@@ -12,6 +12,7 @@ install: install-integration
 
 install-integration:
 	$(foreach file,$(rf_collection_files),$(call rf_install,0644,$(patsubst %/,%,$(dir $(COLLECTIONDIR)/$(file))),tools/integration/ansible/$(file)))
+	$(call rf_install,0644,$(DATADIR)/profiles,$(wildcard tools/integration/profiles/*.conf))
 	$(call rf_install,0644,$(DATADIR)/selinux,tools/integration/selinux/ringfence.cil)
 	$(call rf_install,0755,$(DATADIR)/selinux,tools/integration/selinux/load)
 	$(call rf_install,0644,$(SYSCONFDIR)/sos/extras.d,tools/integration/sos/ringfence)

@@ -12,7 +12,8 @@ enum rf_check_result {
 	RF_CHECK_FAILED,
 	/* The server replies that it is starting or recovering. Treat that like a start. */
 	RF_CHECK_BUSY,
-	/* The check itself cannot run. Report that, but neither restart nor move the service. */
+	/* The check itself cannot run. Report that, but neither restart nor move the service.
+	 */
 	RF_CHECK_UNKNOWN,
 };
 
@@ -29,14 +30,15 @@ struct rf_check {
 void rf_check_init(struct rf_check *c, const struct rf_service *s);
 /* Returns false if the service has no check, so that rf_check_run() would always pass. */
 bool rf_check_exists(const struct rf_check *c);
-/* Describes the checks for a plan, as in "a ping of the server". Stores "" if there are none. */
+/* Describes the checks for a plan, as in "a ping of the server". Stores "" if there are none.
+ */
 void rf_check_describe(const struct rf_check *c, char text[RF_SERVICE_ERROR_BYTES]);
 /* Runs on a standby the queries that would delay the first check. It blocks for seconds. */
 void rf_check_prepare(struct rf_check *c);
 /*
  * Runs the checks, and blocks for at most `check-timeout`. Call it only while the units are
- * active, because a client can activate a socket unit. Any result but RF_CHECK_PASSED comes with
- * complete sentences in `text`.
+ * active, because a client can activate a socket unit. Any result but RF_CHECK_PASSED comes
+ * with complete sentences in `text`.
  */
 enum rf_check_result rf_check_run(struct rf_check *c, char text[RF_CHECK_TEXT_BYTES]);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Tests from another host that the addresses of a service reply, that they belong to the leader,
- * and that its ports are open. No TCP handshake is completed, so the server sees no connection.
- * The caller needs CAP_NET_RAW.
+ * Tests from another host that the addresses of a service reply, that they belong to the
+ * leader, and that its ports are open. No TCP handshake is completed, so the server sees no
+ * connection. The caller needs CAP_NET_RAW.
  */
 #ifndef RF_DAEMON_SERVICE_CHECKS_PROBE_H
 #define RF_DAEMON_SERVICE_CHECKS_PROBE_H

@@ -16,10 +16,12 @@
 /* Each field holds the lines of its key, separated by newlines, or "" if the key is not set. */
 struct rf_profile {
 	char name[RF_NAME_BYTES];
-	char unit[RF_SERVICE_UNIT_BYTES]; /* The unit of the service that it describes, or "". */
+	char unit[RF_SERVICE_UNIT_BYTES]; /* The unit of the service that it describes, or "".
+					   */
 
 	/* These patterns of fnmatch(3) select the profile. */
 	char match_unit[RF_PROFILE_TEXT_BYTES], match_command[RF_PROFILE_TEXT_BYTES];
+	char match_file[RF_PROFILE_TEXT_BYTES]; /* They apply only if this path exists. */
 
 	/* `ringfence setup` uses these keys. */
 	char data_directory[RF_PROFILE_TEXT_BYTES]; /* Is a script for rf_profile_query(). */
@@ -35,7 +37,8 @@ struct rf_profile {
 	/* check.h, rehearsal.h and probe.h use these keys. */
 	char instance[RF_PROFILE_TEXT_BYTES], ports[RF_PROFILE_TEXT_BYTES];
 	char check[RF_PROFILE_TEXT_BYTES], check_description[RF_PROFILE_TEXT_BYTES];
-	bool checks_connections;
+	char check_connection[RF_PROFILE_TEXT_BYTES];
+	bool checks_connections; /* The previous key is "yes". */
 	char config_test[RF_PROFILE_TEXT_BYTES], same_files[RF_PROFILE_TEXT_BYTES];
 };
 
@@ -46,16 +49,16 @@ struct rf_profiles {
 
 /*
  * Loads the profiles of a service: the one that its key `profile` names, and those that match
- * the names of its units. With `profile = none`, there are none. "@SERVICE@" in a profile becomes
- * the name of the service. Returns 0, or -errno and a message. The profiles that could be loaded
- * are valid even then.
+ * the names of its units. With `profile = none`, there are none. "@SERVICE@" in a profile
+ * becomes the name of the service. Returns 0, or -errno and a message. The profiles that could
+ * be loaded are valid even then.
  */
 int rf_profiles_load(struct rf_profiles *set, const struct rf_service *s,
 		     char error[RF_SERVICE_ERROR_BYTES]);
 /*
  * Finds the profile for a unit whose name selects none, such as a unit that runs a container.
- * `command` holds the words of its ExecStart=, separated by spaces. The caller stores the result
- * in the key `profile`. Returns false if no profile matches.
+ * `command` holds the words of its ExecStart=, separated by spaces. The caller stores the
+ * result in the key `profile`. Returns false if no profile matches.
  */
 bool rf_profile_match_command(const char *command, char name[RF_NAME_BYTES]);
 /* Parses the text of a profile. Messages begin with "ORIGIN:LINE: ". */

@@ -11,10 +11,13 @@
 #define RF_SCRIPT_OUTPUT_BYTES 4096u
 #define RF_SCRIPT_MESSAGE_BYTES 240u
 #define RF_PROFILE_PORTS_MAX 16u
+/* The shell exits with these statuses if it cannot execute or find a program. */
+#define RF_SCRIPT_CANNOT_EXECUTE 126
+#define RF_SCRIPT_NOT_FOUND 127
 
 /* Holds the results of the keys `instance` and `ports`, which the other scripts receive. */
 struct rf_profile_facts {
-	char instance[256];
+	char instance[1024];
 	unsigned ports;
 	uint16_t port[RF_PROFILE_PORTS_MAX];
 };
@@ -24,7 +27,7 @@ struct rf_script {
 	const struct rf_profile *profile;     /* May be NULL. */
 	const struct rf_profile_facts *facts; /* May be NULL. */
 	uint32_t timeout_ms;
-	/* Runs the script in a mount namespace in which the mount points are empty. */
+	/* Runs the script in a mount namespace with empty mount points and its own TMPDIR. */
 	bool hides_volume;
 
 	char output[RF_SCRIPT_OUTPUT_BYTES]; /* Receives the standard output. */
@@ -34,7 +37,10 @@ struct rf_script {
 
 /* Runs `text` with /bin/sh. Returns its exit status, -ETIMEDOUT or another -errno. */
 int rf_script_run(struct rf_script *run, const char *text);
-/* Runs the keys `instance` and `ports`. Returns false, with run->message, if one fails. */
+/* Runs the key `instance`, and sets run->facts. Returns false, with run->message, if it fails.
+ */
+bool rf_script_get_instance(struct rf_script *run, struct rf_profile_facts *facts);
+/* Also runs the key `ports`. A failure leaves `facts` unchanged. */
 bool rf_script_get_facts(struct rf_script *run, struct rf_profile_facts *facts);
 
 /*
