@@ -178,6 +178,14 @@ in_machine() {
 		LC_ALL=C.UTF-8 DEBIAN_FRONTEND=noninteractive "$@"
 }
 
+# machine_install_packages NAME...: download Debian packages on this system, and install them only in the machine.
+machine_install_packages() {
+	local options=(install --reinstall --no-install-recommends "$@")
+	mkdir -p "$LAB/debs/partial"
+	expect_exit 0 apt-get -qy -o "Dir::Cache::archives=$LAB/debs" -o Debug::NoLocking=1 --download-only "${options[@]}"
+	expect_exit 0 in_machine apt-get -qy -o Dir::Cache::archives=/mnt/lab/debs --no-download "${options[@]}"
+}
+
 # machine_device DEVICE: add a block device to this machine and to each machine that boots later.
 machine_device() {
 	MACHINE_DEVICES+=("$1")

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Tests the recipes of ringfence-services(7) under a real systemd.
 
+$(eval $(call rf_program,rf-profile,tests/system/services/profile_tool.c,$(RF_LIB),))
+
 .PHONY: check-services check-services-examples check-services-stock check-services-upgrade check-services-vm check-services-zfs
 
 check-services: test-programs
@@ -8,13 +10,13 @@ ifeq ($(rf_quick),)
 	@RF_SIDE_BY_SIDE=3 tests/lib/run services tests/system/services/database.sh tests/system/services/setup.sh \
 		tests/system/services/failover.sh tests/system/services/parts.sh tests/system/services/adoption.sh \
 		tests/system/services/test-failover.sh tests/system/services/lvm-shutdown.sh tests/system/services/orderly-stop.sh \
-		tests/system/services/stop-accidents.sh tests/system/services/stop-own-units.sh
+		tests/system/services/stop-accidents.sh tests/system/services/stop-own-units.sh tests/system/services/checks.sh
 else
 	@RF_SIDE_BY_SIDE=3 tests/lib/run services $(addprefix tests/system/services/,orderly-stop.sh database.sh setup.sh parts.sh)
 endif
 
 check-services-stock: test-programs
-	@SLOW=1 tests/lib/run services-stock tests/system/services/stock.sh tests/system/services/adoption.sh
+	@SLOW=1 tests/lib/run services-stock tests/system/services/profiles.sh tests/system/services/stock.sh tests/system/services/adoption.sh
 
 # check-services-examples tests a container and a libvirt guest. check-services-vm tests each
 # fence, LVM and NFS in a virtual machine.
