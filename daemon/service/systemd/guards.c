@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/errmsg.h"
+#include "daemon/service/checks/profile.h"
 #include "daemon/service/local_request.h"
 #include "daemon/service/stop/units.h"
 #include "daemon/service/text_file.h"
@@ -127,7 +128,8 @@ static bool change_file(struct update *u, const char *path, const char *text)
 	return rc >= 0;
 }
 
-static void print_service_settings(FILE *f, const struct rf_service *s, const struct member *m)
+static void print_service_settings(FILE *f, const struct rf_service *s, const struct member *m,
+				   const struct rf_profiles *profiles)
 {
 	fputs("# At a shutdown, the unit stops while the daemon still provides the storage.\n"
 	      "After=ringfenced.service\n",
@@ -145,9 +147,15 @@ static void print_service_settings(FILE *f, const struct rf_service *s, const st
 		fputs("# The supervisor ends a start that makes no "
 		      "progress.\nTimeoutStartSec=infinity\n",
 		      f);
+	for (const struct rf_profile *p = profiles->profile;
+	     p < profiles->profile + profiles->count; p++)
+		if (*p->unit_setting && !strcmp(p->unit, m->unit))
+			fprintf(f, "# These settings are from the profile %s.\n%s\n", p->name,
+				p->unit_setting);
 }
 
-static void write_guard(struct update *u, const struct rf_service *s, const struct member *m)
+static void write_guard(struct update *u, const struct rf_service *s, const struct member *m,
+			const struct rf_profiles *profiles)
 {
 	char path[PATH_MAX], *text;
 	size_t bytes;
@@ -169,7 +177,7 @@ static void write_guard(struct update *u, const struct rf_service *s, const stru
 		      "DefaultDependencies=no\n",
 		      f);
 	else
-		print_service_settings(f, s, m);
+		print_service_settings(f, s, m, profiles);
 	if (fclose(f))
 		abort();
 	if (change_file(u,
@@ -184,9 +192,14 @@ static void write_guard(struct update *u, const struct rf_service *s, const stru
 
 static void write_guards(struct update *u, const struct rf_service *s, struct members *m)
 {
+	char ignored[RF_SERVICE_ERROR_BYTES];
+	struct rf_profiles profiles;
+
+	/* The rehearsal reports a profile that is invalid. */
+	rf_profiles_load(&profiles, s, ignored);
 	find_members(u, s, m);
 	for (unsigned i = 0; i < m->count; i++)
-		write_guard(u, s, &m->member[i]);
+		write_guard(u, s, &m->member[i], &profiles);
 }
 
 /* After an interrupted copy, the local files are still the only data. */
