@@ -91,7 +91,7 @@ CHECK_BUILDS :=
 RF_OBJECTS :=
 
 # The archives of daemon/lib and daemon/service, which every program can link.
-RF_LIB := librf-checks librf-shared librf-format
+RF_LIB := librf-shared librf-format
 
 rf_sources = $(sort $(wildcard $(addsuffix /*.c,$(1))))
 rf_objects = $(patsubst %.c,$(B)/obj/%.o,$(1))
@@ -178,7 +178,6 @@ endif
 # ---- build fragments ----
 
 include daemon/build.mk
-include daemon/service/checks/build.mk
 include daemon/service/steps/build.mk
 include fence/build.mk
 include fence/dm/build.mk

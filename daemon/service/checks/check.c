@@ -35,7 +35,7 @@ static bool has_own_command(const struct rf_service *s)
 	return *s->check && strcmp(s->check, "none");
 }
 
-static bool uses_profile_check(const struct rf_check *c, const struct rf_profile *p)
+static bool uses_profile_check(const struct rf_check *c, const struct rf_server_profile *p)
 {
 	return !*c->service.check && (*p->check || p->checks_connections);
 }
@@ -57,7 +57,7 @@ void rf_check_describe(const struct rf_check *c, char text[RF_SERVICE_ERROR_BYTE
 	if (has_own_command(s))
 		rf_append(text, RF_SERVICE_ERROR_BYTES, "the command `%s`", s->check);
 	for (unsigned i = 0; i < c->profiles.count; i++) {
-		const struct rf_profile *p = &c->profiles.profile[i];
+		const struct rf_server_profile *p = &c->profiles.profile[i];
 
 		if (uses_profile_check(c, p))
 			rf_append(text, RF_SERVICE_ERROR_BYTES, "%s%s (profile %s)",
@@ -148,7 +148,7 @@ static enum rf_check_result check_with_script(struct check_run *run, struct rf_s
 
 static enum rf_check_result check_with_facts(struct check_run *run, struct rf_script *script)
 {
-	const struct rf_profile *p = script->profile;
+	const struct rf_server_profile *p = script->profile;
 	enum rf_check_result result = RF_CHECK_PASSED;
 
 	for (unsigned i = 0; p->checks_connections && !result && i < script->facts->ports; i++)

@@ -17,9 +17,9 @@
 #define PROFILE_FILE_BYTES 32768u
 #define INSTALLED_PROFILES "/share/ringfence/profiles"
 #define SERVICE_PLACEHOLDER "@SERVICE@"
-#define PROFILE_KEY(name, field)                         \
-	{                                                \
-		name, offsetof(struct rf_profile, field) \
+#define PROFILE_KEY(name, field)                                \
+	{                                                       \
+		name, offsetof(struct rf_server_profile, field) \
 	}
 #define reject_profile(error, ...) \
 	rf_errmsg(error, RF_SERVICE_ERROR_BYTES, -EINVAL, __VA_ARGS__)
@@ -47,7 +47,7 @@ static const struct {
 };
 
 /* Returns the field of a key, or NULL and a message. */
-static char *find_profile_field(struct rf_profile *p, const char *key, char *why)
+static char *find_profile_field(struct rf_server_profile *p, const char *key, char *why)
 {
 	struct rf_suggestion nearest = {NULL, UINT_MAX};
 
@@ -77,7 +77,7 @@ static char *trim_blanks(char *text)
  * Parses one line. `*field` is the field of the last key, which an indented line continues. The
  * values are shell code, so inih, which removes comments within a line, is not suitable.
  */
-static int parse_profile_line(struct rf_profile *p, char *line, char **field, char *why)
+static int parse_profile_line(struct rf_server_profile *p, char *line, char **field, char *why)
 {
 	const bool is_indented = *line == ' ' || *line == '\t';
 	char *value = trim_blanks(line);
@@ -106,8 +106,8 @@ static int parse_profile_line(struct rf_profile *p, char *line, char **field, ch
 	return 0;
 }
 
-int rf_profile_parse(struct rf_profile *p, const char *text, size_t bytes, const char *origin,
-		     char error[RF_SERVICE_ERROR_BYTES])
+int rf_profile_parse(struct rf_server_profile *p, const char *text, size_t bytes,
+		     const char *origin, char error[RF_SERVICE_ERROR_BYTES])
 {
 	const char *defect = rf_normalize_check_encoding(text, bytes);
 	char copy[PROFILE_FILE_BYTES], why[RF_SYNTAX_ERROR_BYTES], *rest = copy, *field = NULL;
@@ -130,7 +130,7 @@ int rf_profile_parse(struct rf_profile *p, const char *text, size_t bytes, const
 	return 0;
 }
 
-static int read_profile(struct rf_profile *p, const char *path, char *error)
+static int read_profile(struct rf_server_profile *p, const char *path, char *error)
 {
 	const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	char text[PROFILE_FILE_BYTES];
@@ -185,7 +185,7 @@ static bool matches_any(const char *patterns, const char *separators, const char
 }
 
 /* Another distribution, or a unit written by hand, can use the same name for another layout. */
-static bool is_package_installed(const struct rf_profile *p)
+static bool is_package_installed(const struct rf_server_profile *p)
 {
 	char path[PATH_MAX + RF_PROFILE_TEXT_BYTES];
 
@@ -211,10 +211,10 @@ static bool has_profile_for(const struct rf_profiles *set, const char *unit)
 	return false;
 }
 
-static int add_profile(struct rf_profiles *set, const struct rf_profile *p,
+static int add_profile(struct rf_profiles *set, const struct rf_server_profile *p,
 		       const struct rf_service *s, const char *unit, char *error)
 {
-	struct rf_profile *added = &set->profile[set->count];
+	struct rf_server_profile *added = &set->profile[set->count];
 
 	if (set->count == RF_PROFILES_MAX)
 		return reject_profile(error,
@@ -230,7 +230,7 @@ static int add_profile(struct rf_profiles *set, const struct rf_profile *p,
 }
 
 /* Applies the key `profile`, unless a unit has selected the same profile. */
-static int add_named_profile(struct rf_profiles *set, const struct rf_profile *named,
+static int add_named_profile(struct rf_profiles *set, const struct rf_server_profile *named,
 			     const struct rf_service *s, char *error)
 {
 	const char *unit = "";
@@ -252,7 +252,7 @@ static int add_named_profile(struct rf_profiles *set, const struct rf_profile *n
 int rf_profiles_load(struct rf_profiles *set, const struct rf_service *s,
 		     char error[RF_SERVICE_ERROR_BYTES])
 {
-	struct rf_profile p, named = {0};
+	struct rf_server_profile p, named = {0};
 	glob_t files = {0};
 	int rc = 0;
 
@@ -287,7 +287,7 @@ bool rf_profile_match_command(const char *command, char name[RF_NAME_BYTES])
 {
 	char error[RF_SERVICE_ERROR_BYTES];
 	bool is_found = false;
-	struct rf_profile p;
+	struct rf_server_profile p;
 	glob_t files = {0};
 
 	list_profiles(&files);

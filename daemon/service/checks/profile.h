@@ -14,7 +14,7 @@
 #define RF_PROFILES_MAX 8u /* Limits the profiles of one service. */
 
 /* Each field holds the lines of its key, separated by newlines, or "" if the key is not set. */
-struct rf_profile {
+struct rf_server_profile {
 	char name[RF_NAME_BYTES];
 	char unit[RF_SERVICE_UNIT_BYTES]; /* The unit of the service that it describes, or "".
 					   */
@@ -44,7 +44,7 @@ struct rf_profile {
 
 struct rf_profiles {
 	unsigned count;
-	struct rf_profile profile[RF_PROFILES_MAX];
+	struct rf_server_profile profile[RF_PROFILES_MAX];
 };
 
 /*
@@ -62,7 +62,7 @@ int rf_profiles_load(struct rf_profiles *set, const struct rf_service *s,
  */
 bool rf_profile_match_command(const char *command, char name[RF_NAME_BYTES]);
 /* Parses the text of a profile. Messages begin with "ORIGIN:LINE: ". */
-int rf_profile_parse(struct rf_profile *p, const char *text, size_t bytes, const char *origin,
-		     char error[RF_SERVICE_ERROR_BYTES]);
+int rf_profile_parse(struct rf_server_profile *p, const char *text, size_t bytes,
+		     const char *origin, char error[RF_SERVICE_ERROR_BYTES]);
 
 #endif

@@ -34,7 +34,7 @@ static void list_late_paths(struct late_paths *late, const struct rf_service *s)
 }
 
 static bool run_config_test(struct rf_rehearsal *r, const struct rf_service *s,
-			    const struct rf_profile *p)
+			    const struct rf_server_profile *p)
 {
 	struct rf_script run = {.service = s,
 				.profile = p,
@@ -57,7 +57,7 @@ static uint64_t digest_test_inputs(const struct rf_rehearsal *r, const struct rf
 
 	for (unsigned i = 0; i < r->files; i++)
 		digest = 31 * digest + r->file[i].digest;
-	for (const struct rf_profile *p = profiles->profile;
+	for (const struct rf_server_profile *p = profiles->profile;
 	     p < profiles->profile + profiles->count; p++)
 		digest = 31 * digest + rf_crc32c(p->config_test, strlen(p->config_test));
 	return digest;

@@ -64,7 +64,7 @@ static bool is_leftover(const char *name)
 static bool is_excluded(const struct file_walk *w, const char *path)
 {
 	for (const char *e = NULL; (e = argz_next(w->entries, w->entries_bytes, e));)
-		if (*e == '!' && !fnmatch(e + 1, path, FNM_LEADING_DIR))
+		if (*e == '!' && !fnmatch(e + 1, path, FNM_PATHNAME | FNM_LEADING_DIR))
 			return true;
 	return is_leftover(basename(path)) || late_paths_contain(w->late, path);
 }

@@ -281,8 +281,9 @@ bool rf_script_get_facts(struct rf_script *run, struct rf_profile_facts *facts)
 	return is_complete;
 }
 
-int rf_profile_query(const struct rf_service *s, const struct rf_profile *p, const char *text,
-		     char output[RF_SCRIPT_OUTPUT_BYTES], char error[RF_SERVICE_ERROR_BYTES])
+int rf_profile_query(const struct rf_service *s, const struct rf_server_profile *p,
+		     const char *text, char output[RF_SCRIPT_OUTPUT_BYTES],
+		     char error[RF_SERVICE_ERROR_BYTES])
 {
 	struct rf_script run = {.service = s, .profile = p, .timeout_ms = QUERY_TIMEOUT_MS};
 	struct rf_profile_facts facts;

@@ -24,8 +24,8 @@ struct rf_profile_facts {
 
 struct rf_script {
 	const struct rf_service *service;
-	const struct rf_profile *profile;     /* May be NULL. */
-	const struct rf_profile_facts *facts; /* May be NULL. */
+	const struct rf_server_profile *profile; /* May be NULL. */
+	const struct rf_profile_facts *facts;    /* May be NULL. */
 	uint32_t timeout_ms;
 	/* Runs the script in a mount namespace with empty mount points and its own TMPDIR. */
 	bool hides_volume;
@@ -47,7 +47,8 @@ bool rf_script_get_facts(struct rf_script *run, struct rf_profile_facts *facts);
  * Runs a script of a profile, such as p->data_directory, and stores the lines that it prints.
  * The service needs only its name, volume and units. Returns 0, or -errno and a message.
  */
-int rf_profile_query(const struct rf_service *s, const struct rf_profile *p, const char *text,
-		     char output[RF_SCRIPT_OUTPUT_BYTES], char error[RF_SERVICE_ERROR_BYTES]);
+int rf_profile_query(const struct rf_service *s, const struct rf_server_profile *p,
+		     const char *text, char output[RF_SCRIPT_OUTPUT_BYTES],
+		     char error[RF_SERVICE_ERROR_BYTES]);
 
 #endif

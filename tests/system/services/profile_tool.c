@@ -23,7 +23,7 @@ static int print_data_directories(void)
 	char error[RF_SERVICE_ERROR_BYTES];
 
 	for (unsigned i = 0; i < check.profiles.count; i++) {
-		const struct rf_profile *p = &check.profiles.profile[i];
+		const struct rf_server_profile *p = &check.profiles.profile[i];
 
 		if (rf_profile_query(&check.service, p, p->data_directory, text, error))
 			return puts(error), 1;
