@@ -147,7 +147,7 @@ static void print_service_settings(FILE *f, const struct rf_service *s, const st
 		fputs("# The supervisor ends a start that makes no "
 		      "progress.\nTimeoutStartSec=infinity\n",
 		      f);
-	for (const struct rf_profile *p = profiles->profile;
+	for (const struct rf_server_profile *p = profiles->profile;
 	     p < profiles->profile + profiles->count; p++)
 		if (*p->unit_setting && !strcmp(p->unit, m->unit))
 			fprintf(f, "# These settings are from the profile %s.\n%s\n", p->name,
