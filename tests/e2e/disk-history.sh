@@ -23,7 +23,7 @@ expect_exit 0 rf history "$image"
 expect_output '^vol0: epoch 11, claimed by node 1$'
 expect_output '^ *1 +1 san-a .*first +resigned +64.000 ms none'
 expect_output '^ *5 +2 san-b .*silence +superseded +1.9 s expired'
-expect_output '^ *7 +1 san-a .*released +no-word'
+expect_output '^ *7 +1 san-a .*released +failed'
 expect_output '^ *11 +1 san-a +2026-11-30 06:43:21Z +- released +leads'
 expect_output '^1 epochs in this range have no entry'
 expect_exit 0 rf history --phases --volume vol0 "$image"

@@ -77,7 +77,7 @@ shown "$fourth" status
 told "$LAB_VOLUME"
 shown "$fourth" history "$LAB_AREA"
 told "^$LAB_VOLUME: epoch [0-9]+, claimed by node $fourth\$"
-told " $second ${LAB_HOST[second]} .*handover +no-word"
+told " $second ${LAB_HOST[second]} .*handover +failed"
 told " $third ${LAB_HOST[third]} .*silence "
 told " $fourth ${LAB_HOST[fourth]} .*silence +leads"
 COLUMNS=100 shown "$fourth" timeline "$LAB_AREA"

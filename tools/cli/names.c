@@ -118,6 +118,14 @@ const char *format_exclusion_methods(char buf[FLAG_NAMES_BYTES], uint32_t method
 				 "none");
 }
 
+const char *format_fencing_methods(char buf[FLAG_NAMES_BYTES], uint32_t methods)
+{
+	static const char *const names[RF_EXCLUSION_METHODS] = {"closed", "acknowledged",
+								"storage", "expired"};
+
+	return format_flag_names(buf, names, RF_EXCLUSION_METHODS, methods, "none");
+}
+
 const char *format_health_flags(char buf[FLAG_NAMES_BYTES], uint32_t health)
 {
 	const char *names[32];

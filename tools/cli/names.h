@@ -26,6 +26,8 @@ const char *watchdog_state_name(unsigned state);
  * format_exclusion_methods() returns "none" and format_health_flags() returns "good".
  */
 const char *format_exclusion_methods(char buf[FLAG_NAMES_BYTES], uint32_t methods);
+/* Does the same for people. It shows "storage" for "aborted", which not every array can do. */
+const char *format_fencing_methods(char buf[FLAG_NAMES_BYTES], uint32_t methods);
 const char *format_health_flags(char buf[FLAG_NAMES_BYTES], uint32_t health);
 
 /* Adds one key for each timing parameter to a JSON object. */

@@ -76,7 +76,7 @@ for host in "${NODES[@]}" storage; do
 	name_disks "$host"
 done
 does san-a "ringfence wait vol0 --any --timeout 5min; ringfence verify; ringfence history"
-expect_output no-word
+expect_output ' failed '
 data_is_whole san-a
 
 task plan

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "daemon/service/stop/units.h"
+#include "tools/cli/lib/service/request.h"
 #include "tools/cli/lib/status/handover.h"
 #include "tools/cli/output.h"
 #include "tools/cli/node_arg.h"
@@ -114,6 +115,7 @@ static int run_handover(int argc, char **argv)
 	uint32_t node = 0;
 	int rc = target ? resolve_handover_target(argv[0], &node) : 0;
 	struct handover_check check = {.node = node};
+	struct rf_ctl_lease lease;
 
 	(void)argc;
 	if (rc)
@@ -122,6 +124,8 @@ static int run_handover(int argc, char **argv)
 	rc = handover_await_check(argv[0], &check);
 	if (!rc && check.obstacles)
 		note("Warning: The volume goes to %s.", check.text);
+	if (!rc && !control_get_lease(argv[0], &lease, true) && lease.role == RF_ROLE_ACTIVE)
+		service_request_note(argv[0], RF_ACTION_MOVE, NULL);
 	avoid_waiting_for_own_unit(argv[0]);
 	return target ? send_leader_command(RF_CTL_HANDOVER, argv[0], node)
 		      : hand_over_to_best_node(argv[0]);

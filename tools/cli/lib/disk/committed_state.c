@@ -4,7 +4,6 @@
  * quorum disks.
  */
 #include <errno.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,19 +27,16 @@ static int find_volume_number(const struct disk_set *set, const char *volume, ui
 	return 0;
 }
 
-/*
- * Reads each state record from a majority of the disks. A commit completes on a majority, so
- * fewer disks may all have missed the newest state.
- */
-static int read_state_records(struct committed_state *k, const struct disk_set *set,
-			      uint32_t number)
+bool committed_state_scan(struct rf_newest_state *newest, const struct disk_set *set,
+			  uint32_t number)
 {
 	const struct rf_super *s = &set->area.super;
 	size_t bytes = (size_t)rf_geo_half_bytes(s);
 	void *half = disk_alloc_buffer(bytes);
 	bool is_complete = true;
 
-	for (uint32_t i = 0; is_complete && i < 2 * s->id.nodes; i++) {
+	check_alloc(rf_newest_state_alloc(newest, s));
+	for (uint32_t i = 0; i < 2 * s->id.nodes; i++) {
 		uint32_t node = i / 2 + 1, which = i % 2, readable = 0;
 		uint64_t at = rf_geo_state(s, number, node, which);
 
@@ -49,12 +45,19 @@ static int read_state_records(struct committed_state *k, const struct disk_set *
 			    disk_read(d, half, bytes, d->base_bytes + at))
 				continue;
 			readable |= disk_member_bit(d);
-			rf_newest_state_scan_half(&k->newest, s, number, node, which, half);
+			rf_newest_state_scan_half(newest, s, number, node, which, half);
 		}
-		is_complete = rf_store_is_majority(&set->area.store, readable);
+		is_complete &= rf_store_is_majority(&set->area.store, readable);
 	}
 	free(half);
-	if (is_complete)
+	return is_complete;
+}
+
+/* A commit completes on a majority, so fewer disks may all have missed the newest state. */
+static int read_state_records(struct committed_state *k, const struct disk_set *set,
+			      uint32_t number)
+{
+	if (committed_state_scan(&k->newest, set, number))
 		return 0;
 	return fail(RF_EXIT_IO,
 		    "%s: Failed to read the committed state from a majority of the quorum "
@@ -72,7 +75,6 @@ static int load_committed_state(struct committed_state *k, const struct disk_set
 
 	if (rc)
 		return rc;
-	k->newest.payload = disk_alloc_buffer((size_t)rf_geo_half_bytes(&set->area.super));
 	rc = read_state_records(k, set, number);
 	if (rc)
 		return rc;

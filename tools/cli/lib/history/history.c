@@ -11,6 +11,8 @@
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/format/names.h"
 #include "history.h"
+#include "service_events.h"
+#include "tools/cli/lib/disk/committed_state.h"
 #include "tools/cli/names.h"
 #include "tools/common/tool.h"
 
@@ -60,6 +62,31 @@ static void count_missing_epochs(struct history *p)
 		p->missing_epochs += p->entry[i].epoch - p->entry[i - 1].epoch - 1;
 }
 
+static void read_service_records(struct history *p, const struct disk_set *set)
+{
+	struct rf_newest_state newest = {0};
+	struct rf_service_log log;
+
+	/* A pool has no services, and only a leader writes records. */
+	if (!rf_super_is_pool(&set->area.super) && (p->epoch.epoch || p->count))
+		committed_state_scan(&newest, set, p->volume);
+	log = (struct rf_service_log){.data = newest.annex.data, .bytes = newest.annex.bytes};
+	p->are_events_unreadable = rf_service_log_check(&log);
+	if (log.bytes && !p->are_events_unreadable)
+		history_load_events(p, &log);
+	free(newest.payload);
+	p->request = check_alloc(calloc(p->count + 1, sizeof(*p->request)));
+	for (unsigned n = 1; n < p->count; n++)
+		p->request[n] = history_find_end_request(p, p->entry[n - 1].epoch);
+}
+
+static void free_volume_history(struct history *p)
+{
+	free(p->entry);
+	free(p->event);
+	free(p->request);
+}
+
 static void read_volume_history(struct history *p, const struct disk_set *set)
 {
 	struct merge_reader g;
@@ -69,6 +96,7 @@ static void read_volume_history(struct history *p, const struct disk_set *set)
 	read_history_epoch(p, &g, set);
 	read_history_ring(p, &g, set);
 	count_missing_epochs(p);
+	read_service_records(p, set);
 	merge_free(&g);
 }
 
@@ -173,7 +201,7 @@ static int history_read(const struct disk_set *set, const char *volume, struct h
 		*p = (struct history){.volume = v};
 		read_volume_history(p, set);
 		if (!volume && is_spare_host_lease(set, p))
-			free(p->entry);
+			free_volume_history(p);
 		else
 			out->count++;
 	}
@@ -192,7 +220,7 @@ static int history_read(const struct disk_set *set, const char *volume, struct h
 static void history_free(struct history_set *p)
 {
 	while (p->count)
-		free(p->list[--p->count].entry);
+		free_volume_history(&p->list[--p->count]);
 	free(p->list);
 }
 
@@ -205,6 +233,8 @@ static void keep_newest_entries(struct history_set *p, uint32_t n)
 
 		if (v->count <= n)
 			continue;
+		v->hidden_epoch = v->entry[v->count - n - 1].epoch;
+		memmove(v->request, v->request + v->count - n, n * sizeof(*v->request));
 		memmove(v->entry, v->entry + v->count - n, n * sizeof(*v->entry));
 		v->count = n;
 		v->missing_epochs = 0;

@@ -6,6 +6,7 @@
 #ifndef RF_TOOLS_CLI_LIB_HISTORY_HISTORY_H
 #define RF_TOOLS_CLI_LIB_HISTORY_HISTORY_H
 
+#include "daemon/lib/area/service_log.h"
 #include "tools/cli/lib/disk/disk.h"
 #include "tools/cli/output.h"
 
@@ -25,6 +26,14 @@ struct history {
 	uint64_t missing_epochs;
 	bool is_epoch_readable;
 	struct rf_epoch epoch;
+	/* The service records from the oldest to the newest (service_events.h). */
+	unsigned events;
+	struct history_event *event;
+	bool are_events_unreadable;
+	/* The newest leadership that --last has removed from `entry`; epoch 0 = none. */
+	uint64_t hidden_epoch;
+	/* For each entry, the move or failover test that began the leadership, or NULL. */
+	const struct rf_service_event **request;
 };
 
 struct history_set {

@@ -1,33 +1,37 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Prints the leaderships of each volume. See report.h. */
+/* Prints the leaderships and the service events of each volume. See report.h. */
 #include "report.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "daemon/lib/format/names.h"
 #include "tools/cli/output.h"
-#include "tools/cli/lib/history/history.h"
+#include "tools/cli/lib/history/service_events.h"
 #include "tools/common/tool.h"
 #include "tools/cli/names.h"
 
 static struct history_options options;
 
 static const struct out_col cols[] = {
-	{"EPOCH", "epoch", 0, true},
-	{"NODE", "owner", 0, true},
-	{"HOST", "host", 0, 0},
-	{"SINCE", "start_unix_ms", OUT_TIME, 0},
-	{"LED", "led_ms", OUT_MS, true},
-	{"CAUSE", "cause", 0, 0},
-	{"ENDED", "ended", 0, 0},
-	{"CHANGE", "change_us", OUT_US, true},
-	{"EXCLUDED-BY", "excluded_by", 0, 0},
+	{"EPOCH", "epoch", 0, true},      {"NODE", "owner", 0, true},
+	{"HOST", "host", 0, 0},           {"SINCE", "start_unix_ms", OUT_TIME, 0},
+	{"LED", "led_ms", OUT_MS, true},  {"CAUSE", "cause_text", 0, 0},
+	{"ENDED", "ended_text", 0, 0},    {"CHANGE", "change_us", OUT_US, true},
+	{"FENCED-BY", "fenced_by", 0, 0}, {"USER", "user", 0, 0},
+};
+
+static const struct out_col event_cols[] = {
+	{"TIME", "unix_ms", OUT_TIME, 0}, {"EPOCH", "epoch", 0, true},
+	{"HOST", "host", 0, 0},           {"SERVICE", "service", 0, 0},
+	{"EVENT", "event_text", 0, 0},    {"OUTAGE", "outage_ms", OUT_MS, true},
+	{"USER", "user", 0, 0},           {"CAUSE", "cause", 0, 0},
 };
 
 static const struct out_col phase_cols[] = {{"EPOCH", "epoch", 0, true},
 					    {"NODE", "owner", 0, true},
-					    {"CAUSE", "cause", 0, 0},
+					    {"CAUSE", "cause_text", 0, 0},
 					    {"CHANGE", "change_us", OUT_US, true},
 					    HISTORY_PHASE_COLS};
 
@@ -40,6 +44,29 @@ static void add_leadership_times(struct json_object *o, const struct history *p,
 	out_unix_ms(o, "end_unix_ms", history_valid_time_ns(h->end_unix_ns));
 	out_text(o, "ended", history_end_reason(p, n));
 	out_int_if(o, "led_ms", start && end > start, (int64_t)((end - start) / 1000000));
+}
+
+/* Adds who asked for a leadership, and the words that the table shows for its keywords. */
+static void add_leadership_texts(struct json_object *o, const struct history *p, unsigned n)
+{
+	const struct rf_service_event *request = p->request[n];
+	const char *ended = history_end_reason(p, n);
+	const bool ends_in_test = n + 1 < p->count && p->request[n + 1] &&
+				  p->request[n + 1]->action == RF_ACTION_FAILOVER_TEST;
+	char text[FLAG_NAMES_BYTES];
+
+	out_text(o, "request", request ? rf_action_name(request->action) : NULL);
+	out_text(o, "user", request ? request->user : NULL);
+	out_text(o, "reason", request && *request->text ? request->text : NULL);
+	out_text(o, "cause_text",
+		 request && request->action == RF_ACTION_FAILOVER_TEST
+			 ? "failover-test"
+			 : rf_cause_name(p->entry[n].cause));
+	out_text(o, "ended_text",
+		 ends_in_test               ? "failover-test"
+		 : strcmp(ended, "no-word") ? ended
+					    : "failed");
+	out_text(o, "fenced_by", format_fencing_methods(text, p->entry[n].excluded_by));
 }
 
 static void add_leadership_row(struct json_object *a, const struct history *p, unsigned n)
@@ -57,6 +84,57 @@ static void add_leadership_row(struct json_object *a, const struct history *p, u
 	out_u64(o, "prev_epoch", h->prev_epoch);
 	out_int(o, "prev_owner", h->prev_owner);
 	history_add_change(o, h);
+	add_leadership_texts(o, p, n);
+}
+
+static void add_event_row(struct json_object *a, const struct history_set *all,
+			  const struct history_event *event)
+{
+	const struct rf_service_event *e = &event->e;
+	const struct rf_service_event *request = e->action ? e : event->request;
+	const bool is_test = request && request->action == RF_ACTION_FAILOVER_TEST;
+	struct json_object *o = out_row(a);
+
+	out_unix_ms(o, "unix_ms", history_valid_time_ns(e->unix_ns));
+	out_u64(o, "epoch", e->epoch);
+	out_int(o, "node", e->node);
+	out_text(o, "host", *all->host[e->node] ? all->host[e->node] : NULL);
+	out_text(o, "service", *e->service ? e->service : NULL);
+	out_text(o, "state", e->action ? NULL : e->state);
+	out_text(o, "request", request ? rf_action_name(request->action) : NULL);
+	out_format(o, "event_text", "%s%s", rf_action_name(e->action) ?: e->state,
+		   e->action ? " requested" : "");
+	out_int_if(o, "outage_ms", event->outage_ns, (int64_t)(event->outage_ns / 1000000));
+	out_text(o, "user", request ? request->user : NULL);
+	out_text(o, "cause",
+		 *e->text                ? e->text
+		 : is_test && !e->action ? "Failover test."
+					 : NULL);
+}
+
+static struct json_object *add_service_events(struct json_object *o,
+					      const struct history_set *all,
+					      const struct history *p)
+{
+	struct json_object *list = out_array(o, "events");
+
+	for (const struct history_event *i = p->event; i < p->event + p->events; i++)
+		if (i->e.epoch > p->hidden_epoch)
+			add_event_row(list, all, i);
+	out_bool(o, "events_readable", !p->are_events_unreadable);
+	return list;
+}
+
+static void print_service_events(struct json_object *list, const struct history *p)
+{
+	if (p->are_events_unreadable)
+		printf("The service records are unreadable, so no service of this volume "
+		       "starts. "
+		       "Run `ringfence start %s` to start all of them.\n",
+		       p->name);
+	if (json_object_array_length(list))
+		putchar('\n');
+	out_table(list, event_cols, OUT_COLUMN_COUNT(event_cols));
 }
 
 static void add_epoch_sector(struct json_object *o, const struct history *p)
@@ -146,7 +224,7 @@ static void print_history_notes(const struct history *p, bool is_pool)
 
 static int print_history(const struct disk_set *set, const struct history_set *all)
 {
-	struct json_object *doc = out_doc(), *a, *list;
+	struct json_object *doc = out_doc(), *a, *list, *events;
 	unsigned i, bad = 0;
 
 	out_text(doc, "cluster", set->area.super.cluster_name);
@@ -156,7 +234,8 @@ static int print_history(const struct disk_set *set, const struct history_set *a
 		const struct history *p = &all->list[i];
 
 		list = add_volume_history(a, p);
-		bad += p->unreadable + !p->is_epoch_readable;
+		events = add_service_events(json_object_array_get_idx(a, i), all, p);
+		bad += p->unreadable + !p->is_epoch_readable + p->are_events_unreadable;
 		if (tool.json)
 			continue;
 		if (i)
@@ -166,6 +245,7 @@ static int print_history(const struct disk_set *set, const struct history_set *a
 			  options.show_phases ? OUT_COLUMN_COUNT(phase_cols)
 					      : OUT_COLUMN_COUNT(cols));
 		print_history_notes(p, rf_super_is_pool(&set->area.super));
+		print_service_events(events, p);
 	}
 	out_end(doc);
 	return bad ? fail(RF_EXIT_BAD_DATA,

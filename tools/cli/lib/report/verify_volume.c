@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "tools/common/tool.h"
+#include "daemon/lib/area/service_log.h"
+#include "tools/cli/lib/disk/committed_state.h"
 #include "verify.h"
 
 #define BALLOT_NODE(b) ((uint32_t)((b) & ((1u << RF_BALLOT_NODE_BITS) - 1)))
@@ -292,6 +294,27 @@ static void verify_state_epoch(struct volume_check *w, uint32_t node, uint32_t h
 		    st.epoch, w->highest_epoch);
 }
 
+static void verify_service_records(struct volume_check *w)
+{
+	const struct rf_super *s = &w->set->area.super;
+	struct rf_newest_state newest;
+	struct record r;
+
+	if (committed_state_scan(&newest, w->set, w->volume))
+		rf_newest_annex_check_loss(&newest.annex, s->id.nodes, newest.epoch,
+					   w->highest_epoch);
+	r = record_locate(s, RF_KIND_STATE, w->volume, newest.node ?: 1, 0);
+	if (rf_service_log_check(
+		    &(struct rf_service_log){newest.annex.data, newest.annex.bytes, 0}))
+		finding_add(
+			w->out, w->set, SEV_DAMAGE, 0, &r,
+			"A new leader starts no service of the volume. If `ringfence status` "
+			"reports this, run `ringfence start VOLUME` to start all of them.",
+			"The list of stopped services is corrupt, or was written by a newer "
+			"version of ringfence.");
+	free(newest.payload);
+}
+
 static void verify_data_range(struct volume_check *w, const struct record *r,
 			      const struct rf_volume_desc *d)
 {
@@ -349,6 +372,8 @@ static void verify_volume(struct volume_check *w)
 		verify_state_epoch(w, i, 0);
 		verify_state_epoch(w, i, 1);
 	}
+	if (w->highest_epoch && !rf_super_is_pool(&w->set->area.super))
+		verify_service_records(w);
 }
 
 void verify_volumes(const struct disk_set *set, struct findings *out)
