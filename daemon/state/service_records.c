@@ -81,13 +81,14 @@ bool rf_service_records_get(const struct daemon *d, uint32_t volume, const char 
 	return true;
 }
 
-static bool is_last_state(const struct rf_leader_state *k, const struct rf_service_event *new)
+static bool is_last_state(const struct rf_leader_state *k, const char *service,
+			  const char *state)
 {
 	struct rf_service_event e;
 
 	for (uint32_t at = 0; rf_service_log_next(&k->annex, &at, &e) && e.epoch == k->epoch;)
-		if (!e.action && !strcmp(e.service, new->service))
-			return !strcmp(e.state, new->state);
+		if (!e.action && !strcmp(e.service, service))
+			return !strcmp(e.state, state);
 	return false;
 }
 
@@ -102,7 +103,7 @@ void rf_service_records_add_event(struct daemon *d, uint32_t volume, const char 
 	snprintf(e.state, sizeof(e.state), "%s", state);
 	rf_utf8_abbreviate(e.text, sizeof(e.text), cause ? cause : "");
 	if (!rf_leader_state_is_loaded(d, volume) || rf_service_log_check(&k->annex) ||
-	    is_last_state(k, &e))
+	    is_last_state(k, e.service, e.state))
 		return;
 	rf_service_log_add(&k->annex, &e);
 	rf_leader_state_save_annex(d, volume, 1);
@@ -120,16 +121,43 @@ static uint64_t choose_serial(const struct rf_leader_state *k)
 	return serial;
 }
 
+/* Returns true if the service is in the state that the request asks for, and stays there. */
+static bool is_request_fulfilled(const struct rf_leader_state *k,
+				 const struct rf_service_event *r)
+{
+	struct rf_service_event stop, e;
+	const bool is_stopped = rf_service_log_find_stop(&k->annex, r->service, &stop);
+
+	if (rf_action_is_stop(r->action)
+		    ? !is_stopped || stop.action != r->action || strcmp(stop.text, r->text)
+		    : is_stopped || r->action != RF_ACTION_START)
+		return false;
+	/* The last entry is a request if the supervisor has not acted on that yet. */
+	for (uint32_t at = 0; rf_service_log_next(&k->annex, &at, &e) && e.epoch == k->epoch;)
+		if (*e.service && !strcmp(e.service, r->service))
+			return !strcmp(e.state, is_stopped ? "stopped" : "running");
+	return false;
+}
+
 int rf_service_records_add_request(struct daemon *d, uint32_t volume,
 				   struct rf_service_event *request, bool may_reset)
 {
 	struct rf_leader_state *k = d->volume_state[volume].state;
 	int rc = rf_service_log_check(&k->annex);
+	struct rf_service_event stop;
 
 	if (rc && !(may_reset && request->action == RF_ACTION_START))
 		return rc;
 	if (rc)
 		k->annex.bytes = 0;
+	if (rf_service_log_find_stop(&k->annex, request->service, &stop)) {
+		if (request->action == RF_ACTION_RESTART)
+			return -EPERM;
+		if (rf_action_is_stop(request->action) && !*request->text)
+			strcpy(request->text, stop.text);
+	}
+	if (is_request_fulfilled(k, request))
+		return -EALREADY;
 	request->epoch = k->epoch;
 	request->unix_ns = choose_serial(k);
 	rc = rf_service_log_add(&k->annex, request);

@@ -54,8 +54,10 @@ void rf_service_records_add_event(struct daemon *daemon, uint32_t volume, const 
 void rf_service_records_on_loaded(struct daemon *daemon, uint32_t volume);
 /*
  * Adds an administrator's request, which takes effect at once, and sets its time and epoch. The
- * time is its serial. With `may_reset`, a start replaces unreadable records. Returns 0, the
- * error of rf_service_log_check(), or -ENOSPC.
+ * time is its serial. With `may_reset`, a start replaces unreadable records. A repeated stop
+ * keeps the reason unless it has another one. Returns 0, the error of rf_service_log_check() or
+ * rf_service_log_add(), -EALREADY if nothing would change, or -EPERM for the restart of a
+ * stopped service.
  */
 int rf_service_records_add_request(struct daemon *daemon, uint32_t volume,
 				   struct rf_service_event *request, bool may_reset);

@@ -71,7 +71,7 @@ static struct rf_service_request make_service_request(const char *service,
 
 /* Asks the owner of the current epoch once. Returns the result of RF_CTL_SERVICE. */
 static int send_service_request(const char *volume, const struct rf_service_request *r,
-				char text[RF_CTL_TEXT_BYTES])
+				uint64_t *epoch, char text[RF_CTL_TEXT_BYTES])
 {
 	struct rf_ctl_request request;
 	struct rf_ctl_lease lease = {0};
@@ -79,7 +79,7 @@ static int send_service_request(const char *volume, const struct rf_service_requ
 	/* If this query fails, the next one fails too, and returns the cause. */
 	control_get_lease(volume, &lease, true);
 	control_init_request(&request, RF_CTL_SERVICE, volume);
-	request.epoch = lease.epoch;
+	*epoch = request.epoch = lease.epoch;
 	return control_query_data_quiet(&request, r, sizeof(*r), text);
 }
 
@@ -114,7 +114,8 @@ static int fail_unconfirmed(const char *volume, int code, const char *text, bool
 }
 
 int service_request_record(const char *volume, const char *service,
-			   enum rf_service_action action, const char *reason, uint64_t *serial)
+			   enum rf_service_action action, const char *reason,
+			   struct service_receipt *receipt)
 {
 	const struct rf_service_request r = make_service_request(service, action, reason);
 	struct progress progress = progress_begin(0);
@@ -123,7 +124,8 @@ int service_request_record(const char *volume, const char *service,
 	bool was_sent = false;
 	int code;
 
-	while (is_request_pending(code = send_service_request(volume, &r, text))) {
+	while (is_request_pending(
+		code = send_service_request(volume, &r, &receipt->epoch, text))) {
 		const long long waited_ms =
 			progress_note(&progress, "the leader of %s", volume);
 
@@ -136,7 +138,7 @@ int service_request_record(const char *volume, const char *service,
 	}
 	if (code)
 		return fail(code, "%s", text);
-	*serial = strtoull(text, NULL, 10);
+	receipt->serial = strtoull(text, NULL, 10);
 	return 0;
 }
 
@@ -145,8 +147,9 @@ void service_request_note(const char *volume, enum rf_service_action action, con
 	const struct rf_service_request r = make_service_request("", action, reason);
 	const long long until_ms = rf_boot_ms() + NOTE_MS;
 	char text[RF_CTL_TEXT_BYTES];
+	uint64_t epoch;
 
-	while (send_service_request(volume, &r, text) == RF_EXIT_TIMED_OUT &&
+	while (send_service_request(volume, &r, &epoch, text) == RF_EXIT_TIMED_OUT &&
 	       rf_boot_ms() < until_ms)
 		tool_sleep_ms(POLL_MS);
 }

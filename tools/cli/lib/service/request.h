@@ -10,16 +10,22 @@
 /* Returns 0 if the value of --reason can be stored. Otherwise prints an error. */
 int service_request_check_reason(const char *reason);
 
-/*
- * Records a request with the user who runs this command, and waits until it is committed.
- * `service` is "" for the whole volume, and `reason` may be NULL. Stores the request's serial
- * (struct rf_service_orders). Returns an exit code, and prints any error.
- */
-int service_request_record(const char *volume, const char *service,
-			   enum rf_service_action action, const char *reason, uint64_t *serial);
+struct service_receipt {
+	uint64_t epoch;  /* The epoch whose leader has recorded the request. */
+	uint64_t serial; /* See struct rf_service_orders; 0 = the request changes nothing. */
+};
 
 /*
- * Tells the history who is about to end the current leadership of a volume, with
+ * Records a request with the user who runs this command, and waits until it is committed.
+ * `service` is "" for the whole volume, and `reason` may be NULL. Returns an exit code, and
+ * prints any error.
+ */
+int service_request_record(const char *volume, const char *service,
+			   enum rf_service_action action, const char *reason,
+			   struct service_receipt *receipt);
+
+/*
+ * Records in the history who is about to end the current leadership of a volume, with
  * RF_ACTION_MOVE or RF_ACTION_FAILOVER_TEST. A leader that cannot record this within a second
  * must still be moved, so a failure is ignored.
  */
