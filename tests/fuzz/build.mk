@@ -6,8 +6,8 @@
 
 FUZZ_DIR := build/fuzz
 FUZZERS := fuzz_config fuzz_control fuzz_core fuzz_datagram fuzz_message fuzz_name \
-	fuzz_lock_record fuzz_lvm fuzz_plugin fuzz_record fuzz_rows
-FUZZ_CFLAGS := -std=gnu23 -O1 -g -Iinclude -I. -D_GNU_SOURCE \
+	fuzz_lock_record fuzz_lvm fuzz_plugin fuzz_record fuzz_rows fuzz_service_log
+FUZZ_CFLAGS := -std=gnu11 -O1 -g -Iinclude -I. -D_GNU_SOURCE \
 	-fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
 # These variables list the sources and libraries of each fuzzer. They end in the fuzzer's name.
 FUZZ_CODEC := $(patsubst %.c,$(FUZZ_DIR)/%.o,$(call rf_sources,daemon/lib/format))
@@ -23,6 +23,7 @@ FUZZ_SRC_fuzz_core := $(wildcard daemon/core/*.c) $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_datagram := daemon/net/aead.c daemon/lib/sys/secret.c
 FUZZ_LIB_fuzz_datagram := -lsodium
 FUZZ_SRC_fuzz_lock_record := $(FUZZ_CODEC)
+FUZZ_SRC_fuzz_service_log := daemon/lib/area/service_log.c daemon/lib/format/utf8.c
 FUZZ_SRC_fuzz_lvm := $(addprefix tools/lvm/,devices.c pv_check.c record.c) daemon/lib/format/crc32c.c \
 	$(addprefix daemon/lib/,area/blockdev.c area/multipath.c sys/block.c sys/block_dm.c sys/sysfs.c)
 FUZZ_LIB_fuzz_lvm := -ldevmapper -Wl,--wrap=lvm_read_direct,--wrap=syslog

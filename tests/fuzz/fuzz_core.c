@@ -367,6 +367,8 @@ static void do_admin(struct fuzz_state *w)
 		e.admin.node = feed_u8(&w->feed) % 5;
 		e.admin.data = blob;
 		e.admin.len = sizeof(blob);
+		e.admin.annex = blob;
+		e.admin.annex_len = how % sizeof(blob);
 	}
 	step_core(w, &e);
 }
