@@ -4,7 +4,7 @@
  *
  *     | header | n stops | n requests, one for each stop | events, the newest first ... |
  *
- * The first RF_ANNEX_HEAD_BYTES lie in the state record, and the rest follows the payload as
+ * The first RF_ANNEX_HEAD_BYTES are in the state record, and the rest follows the payload as
  * far as the half has room. The header and the stops always fit in the record. The remainder
  * can end anywhere, so a reader ignores an incomplete entry at the end. An empty annex means
  * that no service is stopped.

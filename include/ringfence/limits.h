@@ -23,7 +23,7 @@
  * which is the distance between two records.
  */
 #define RF_STATE_STRIDES_MAX 64u
-/* The part of a committed state's annex that lies in the state record, and its largest size. */
+/* The part of a committed state's annex that is in the state record, and its largest size. */
 #define RF_ANNEX_HEAD_BYTES 408u
 #define RF_ANNEX_MAX 32768u
 

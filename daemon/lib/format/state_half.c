@@ -3,18 +3,22 @@
 #include "state_half.h"
 
 #include <string.h>
-#include <sys/param.h>
 
 #include "assert.h"
 
+static uint32_t min_bytes(size_t a, size_t b)
+{
+	return (uint32_t)(a < b ? a : b);
+}
+
 static uint32_t count_tail_bytes(const struct rf_state *s)
 {
-	return s->annex_bytes - MIN(s->annex_bytes, RF_ANNEX_HEAD_BYTES);
+	return s->annex_bytes - min_bytes(s->annex_bytes, RF_ANNEX_HEAD_BYTES);
 }
 
 uint32_t rf_annex_capacity(const struct rf_super *super)
 {
-	return MIN(RF_ANNEX_HEAD_BYTES + rf_geo_payload_bytes(super), RF_ANNEX_MAX);
+	return min_bytes(RF_ANNEX_HEAD_BYTES + rf_geo_payload_bytes(super), RF_ANNEX_MAX);
 }
 
 uint32_t rf_state_pack(void *half, size_t half_bytes, struct rf_state *s, const void *payload,
@@ -27,7 +31,7 @@ uint32_t rf_state_pack(void *half, size_t half_bytes, struct rf_state *s, const 
 	if (s->length_bytes)
 		memcpy(tail - s->length_bytes, payload, s->length_bytes);
 	s->payload_crc = rf_crc32c(tail - s->length_bytes, s->length_bytes);
-	s->annex_bytes = (uint32_t)MIN(annex_bytes, RF_ANNEX_HEAD_BYTES + half_bytes - used);
+	s->annex_bytes = min_bytes(annex_bytes, RF_ANNEX_HEAD_BYTES + half_bytes - used);
 	if (s->annex_bytes)
 		memcpy(s->annex, annex, s->annex_bytes - count_tail_bytes(s));
 	if (count_tail_bytes(s))
