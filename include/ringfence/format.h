@@ -539,9 +539,9 @@ struct rf_disk_state {
 	__le64 version;
 	__le32 length_bytes;
 	__le32 payload_crc; /* CRC32C of the payload's length_bytes bytes. */
-	__le32 annex_bytes; /* Length of the annex (ringfence/annex.h); 0 = none. */
+	__le32 annex_bytes; /* Length of the annex (ringfence/annex.h). */
 	__le32 annex_crc;   /* CRC32C of the part of the annex that follows the payload. */
-	__u8 reserved[4];
+	__le32 has_annex;   /* 0 if a release up to 0.4.0 has written the state, otherwise 1. */
 	__u8 annex[RF_ANNEX_HEAD_BYTES];
 	__le32 crc;
 } __attribute__((packed));

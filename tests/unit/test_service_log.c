@@ -175,9 +175,9 @@ static void a_state_without_an_annex_keeps_the_earlier_one(void **state)
 {
 	static uint8_t half[HALF_BYTES];
 	const struct rf_state older = {
-		.epoch = 1, .version = 9, .annex_bytes = 1, .annex = "o"};
+		.epoch = 1, .version = 9, .has_annex = 1, .annex_bytes = 1, .annex = "o"};
 	const struct rf_state newer = {
-		.epoch = 2, .version = 9, .annex_bytes = 1, .annex = "n"};
+		.epoch = 2, .version = 9, .has_annex = 1, .annex_bytes = 1, .annex = "n"};
 	struct rf_newest_annex newest = {.data = buffer};
 
 	(void)state;

@@ -161,7 +161,7 @@ struct rf_ballot {
 
 struct rf_state {
 	uint64_t seq, epoch, version;
-	uint32_t length_bytes, payload_crc, annex_bytes, annex_crc;
+	uint32_t length_bytes, payload_crc, annex_bytes, annex_crc, has_annex;
 	uint8_t annex[RF_ANNEX_HEAD_BYTES];
 };
 

@@ -194,7 +194,7 @@ static const struct rf_field state_fields[] = {
 	T(payload_crc, HEX),
 	T(annex_bytes, UINT),
 	T(annex_crc, HEX),
-	N(rf_disk_state, reserved, "reserved", RESERVED),
+	T(has_annex, UINT),
 	T(annex, ANNEX),
 	{0},
 };

@@ -32,6 +32,9 @@ uint32_t rf_state_pack(void *half, size_t half_bytes, struct rf_state *s, const 
 		memcpy(tail - s->length_bytes, payload, s->length_bytes);
 	s->payload_crc = rf_crc32c(tail - s->length_bytes, s->length_bytes);
 	s->annex_bytes = min_bytes(annex_bytes, RF_ANNEX_HEAD_BYTES + half_bytes - used);
+	/* An empty annex counts too, because it must outrank an unacknowledged one (rule
+	 * RECOMMIT). */
+	s->has_annex = 1;
 	if (s->annex_bytes)
 		memcpy(s->annex, annex, s->annex_bytes - count_tail_bytes(s));
 	if (count_tail_bytes(s))
@@ -56,7 +59,7 @@ void rf_newest_annex_scan(struct rf_newest_annex *n, uint32_t node, const void *
 			  const struct rf_state *s)
 {
 	rf_bit_set(n->readable_nodes, node - 1, true);
-	if (!s->annex_bytes || s->epoch < n->epoch ||
+	if (!s->has_annex || s->epoch < n->epoch ||
 	    (s->epoch == n->epoch && s->version <= n->version))
 		return;
 	n->epoch = s->epoch;

@@ -140,7 +140,10 @@ static void format_annex_field(char text[FIELD_TEXT_BYTES], const struct rf_disk
 	struct rf_service_event stop;
 	size_t used = 0;
 
-	strcpy(text, rc == -ENODATA ? "lost" : rc ? "invalid" : "no service is stopped");
+	strcpy(text, !s->has_annex    ? "none"
+		     : rc == -ENODATA ? "lost"
+		     : rc             ? "invalid"
+				      : "no service is stopped");
 	for (uint32_t i = 0;
 	     !rc && used < FIELD_TEXT_BYTES && rf_service_log_get_stop(&log, i, &stop); i++)
 		used += (size_t)snprintf(text + used, FIELD_TEXT_BYTES - used, "%s%s %s",
