@@ -8,7 +8,7 @@ $(eval $(call rf_archive,librf-core,$(call rf_sources,daemon/core)))
 
 $(eval $(call rf_archive,librf-shared,\
 	$(call rf_sources,daemon/lib $(addprefix daemon/lib/,area array cache config inflight log status sys) \
-		daemon/service $(addprefix daemon/service/,stop systemd)),\
+		daemon/service $(addprefix daemon/service/,checks stop systemd)),\
 	devmapper inih libmnl libsodium libsystemd mount))
 
 # tests/sim/daemon loads the same objects under a simulated kernel.
