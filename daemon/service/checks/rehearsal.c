@@ -19,7 +19,7 @@
  * A test also depends on files that no digest covers, so it is repeated after this multiple of
  * its duration. A cheap test therefore runs in each round.
  */
-#define PASSED_IDLE_FACTOR 500
+#define PASSED_IDLE_FACTOR 200
 #define FAILED_IDLE_FACTOR 10
 #define RETEST_MAX_MS 600000
 #define set_finding(r, kind, ...) \

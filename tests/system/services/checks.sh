@@ -47,6 +47,13 @@ check =\r\n\t# comment\r\n  echo "a ; #b" $RINGFENCE_UNIT $RINGFENCE_INSTANCE\r\
 	gives replaced check unit=nginx
 }
 
+manual_profile() {
+	"$LAB_ROOT/tests/system/manual/example" "$LAB_ROOT/man/ringfence-services.7.md" profile >"$MACHINE/etc/ringfence/profiles/wiki.conf"
+	run 'mkdir /etc/wiki; printf "store = /srv/wiki\nport = 8080\n" >/etc/wiki/wiki.conf'
+	gives '^/srv/wiki$' data unit=wiki
+	gives '^failed TCP port 8080 refuses' check unit=wiki
+}
+
 rehearsal() {
 	gives '^passed' rehearse unit=app
 	gives '^cannot-start missing.service: .*not-found' rehearse unit=missing
@@ -127,6 +134,7 @@ guard app
 run 'systemctl start listener.socket'
 own_check
 profile_format
+manual_profile
 rehearsal
 same_files
 
