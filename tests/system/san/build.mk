@@ -7,7 +7,7 @@ $(eval $(call rf_program,rf-demo-pool,tests/system/san/pool_load.c,,))
 $(eval $(call rf_plugin,rf-breakpoints,tests/system/san/breakpoints.c,,))
 
 .PHONY: demo-san demo-pool check-pool-packages check-incus check-arrays bench-outage check-ansible-san check-selinux
-.PHONY: check-san-lab
+.PHONY: check-san-lab check-chores
 
 check-san-lab:
 	@PYTHONDONTWRITEBYTECODE=1 tests/lib/run san-lab tests/system/san/test_lab.py
@@ -29,7 +29,7 @@ demo-pool:
 check-pool-packages: deb-next test-programs
 	@PACKAGES=1 $(call san_record,demo-pool) tests/system/san/demo-pool $(STEPS)
 
-demo-san check-incus check-ansible-san check-selinux:
+demo-san check-incus check-ansible-san check-selinux check-chores:
 	+@$(rf_make) test-programs
 	+@$(rf_make) deb
 	@$(call san_record,$@) tests/system/san/$@ $(STEPS)
