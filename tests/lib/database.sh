@@ -30,10 +30,12 @@ db_sql() {
 }
 
 # Replace any databases copied from this system with the default cluster of a fresh
-# installation.
+# installation. The name of the host is set outside of the files that must match.
 db_fresh() {
 	expect_exit 0 on "$1" sh -ec "rm -rf /etc/postgresql/* /var/lib/postgresql/*
-		pg_createcluster $DB_VERSION main -o cluster_name=$1 -o ssl=off -o 'listen_addresses=*' -- --no-sync
+		pg_createcluster $DB_VERSION main -o ssl=off -o 'listen_addresses=*' -- --no-sync
+		echo \"cluster_name = '$1'\" >/etc/postgresql-host.conf
+		echo \"include '/etc/postgresql-host.conf'\" >>/etc/postgresql/$DB_VERSION/main/postgresql.conf
 		systemctl daemon-reload
 		echo 'host all postgres 192.0.2.100/32 trust' >>/etc/postgresql/$DB_VERSION/main/pg_hba.conf"
 }
