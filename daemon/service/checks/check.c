@@ -32,7 +32,7 @@ static uint32_t get_remaining_ms(const struct check_run *run)
 
 static bool has_own_command(const struct rf_service *s)
 {
-	return *s->check && strcmp(s->check, "none");
+	return *s->check && strcmp(s->check, RF_SERVICE_NONE);
 }
 
 static bool uses_profile_check(const struct rf_check *c, const struct rf_server_profile *p)

@@ -257,7 +257,7 @@ int rf_profiles_load(struct rf_profiles *set, const struct rf_service *s,
 	int rc = 0;
 
 	set->count = 0;
-	if (!strcmp(s->profile, "none"))
+	if (!strcmp(s->profile, RF_SERVICE_NONE))
 		return 0;
 	list_profiles(&files);
 	for (size_t i = 0; i < files.gl_pathc; i++) {

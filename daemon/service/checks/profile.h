@@ -13,6 +13,9 @@
 #define RF_PROFILE_TEXT_BYTES 2048u
 #define RF_PROFILES_MAX 8u /* Limits the profiles of one service. */
 
+/* This value disables the keys `profile`, `check` and `config-test` of a service. */
+#define RF_SERVICE_NONE "none"
+
 /* Each field holds the lines of its key, separated by newlines, or "" if the key is not set. */
 struct rf_server_profile {
 	char name[RF_NAME_BYTES];

@@ -73,7 +73,7 @@ static void test_configuration(struct rf_rehearsal *r, const struct rf_service *
 	if (inputs == r->tested_inputs && start_ms < r->tested_until_ms)
 		return;
 	*r->test_failure = 0;
-	if (*s->config_test && strcmp(s->config_test, "none"))
+	if (*s->config_test && strcmp(s->config_test, RF_SERVICE_NONE))
 		has_passed = run_config_test(r, s, NULL);
 	for (unsigned i = 0; has_passed && !*s->config_test && i < profiles->count; i++)
 		if (*profiles->profile[i].config_test)

@@ -2,7 +2,6 @@
 """Provides the steps of check-chores. Each step begins and ends with both services protected and written to."""
 import re
 import subprocess
-import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -21,6 +20,8 @@ echo '/srv/nfs 192.0.2.0/24(rw,sync,no_subtree_check)' >/etc/exports"""
 ARRAY = Tgt()
 ADDRESSES = {"db": "192.0.2.20", "nfs": "192.0.2.21"}
 UNITS = {"db": "mariadb", "nfs": "nfs-server"}
+TYPOS = (("db", "/etc/mysql/mariadb.conf.d/50-server.cnf", "max_conections = 300", "max_conections"),
+         ("nfs", "/etc/exports", "/srv/nfs/old *(rw,snyc)", "snyc"))
 RECOVERY_S = 400
 
 
@@ -68,7 +69,7 @@ def check_writes(name: str, asked: Host = A) -> None:
     before = len(read_acknowledged(name))
 
     def has_written() -> bool:
-        require(C.succeeds(f"systemctl -q is-active {name}"), f"The client of {name} failed: {C.run(f'cat {name}.errors')}")
+        C.run(f"systemctl -q is-active {name} || ! cat {name}.errors")
         return len(read_acknowledged(name)) > before + 1
 
     wait_until(f"{name} acknowledges a write", has_written, RECOVERY_S, 2)
@@ -188,12 +189,11 @@ def move() -> None:
 @chore
 def typo() -> None:
     """A typo on a standby is reported before it matters, and a move does not end on that host."""
-    for name, file, line, word in (("db", "/etc/mysql/mariadb.conf.d/50-server.cnf", "max_conections = 300", "max_conections"),
-                                   ("nfs", "/etc/exports", "/srv/nfs/old *(rw,snyc)", "snyc")):
+    for name, file, line, word in TYPOS:
         leader = find_host(name)
         other(leader).run(f"echo '{line}' >>{file}")
         wait_for_status(other(leader), f"configuration test.*{word}")
-        wait_until("the leader reports the typo", lambda: not read_service(leader, name)["protected"], RECOVERY_S, 3)  # noqa: B023
+        wait_for_status(leader, f"{name}.*NOT protected")
         require(not leader.succeeds(f"ringfence move {name}"), f"{name} has moved to a host with a typo.")
         check_writes(name)
         require(find_host(name) is leader, f"{name} has left its host.")
@@ -214,11 +214,13 @@ def halt() -> None:
 def upgrade() -> None:
     """The package is upgraded and the unit restarted on both hosts, which restarts only the leader's server."""
     leader = find_host("db")
-    for command in ("DEBIAN_FRONTEND=noninteractive apt-get install -y --reinstall mariadb-server", "systemctl restart mariadb"):
+    reinstall = "DEBIAN_FRONTEND=noninteractive apt-get install -y --reinstall mariadb-server"
+    for command in (reinstall, "systemctl restart mariadb"):
         before = read_invocation(leader, "db")
-        in_parallel(lambda host: host.run(command), (A, B))  # noqa: B023
+        in_parallel(lambda host: host.run(command), (A, B))
         settle()
-        require(find_host("db") is leader and read_invocation(leader, "db") != before, "The server was not restarted in place.")
+        require(find_host("db") is leader and read_invocation(leader, "db") != before,
+                "The server was not restarted in place.")
         require(not other(leader).succeeds("systemctl -q is-active mariadb"), "MariaDB runs on the standby.")
 
 
@@ -250,7 +252,7 @@ def backup() -> None:
     """A backup job runs only on the leader, and not because of a move."""
     for host in (A, B):
         host.write_file("/etc/systemd/system/dump.service",
-                        "[Service]\nType=oneshot\nExecStart=sh -c 'mariadb-dump d >/dev/null && echo %H >>/srv/dumps'\n")
+                        "[Service]\nType=oneshot\nExecStart=sh -c 'mariadb-dump d && echo %H >>/srv/dumps'\n")
         host.write_file("/etc/systemd/system/dump.timer", "[Timer]\nOnCalendar=yearly\nPersistent=yes\n")
         host.run("systemctl daemon-reload")
     A.run("ringfence service set db job+=dump.timer")
@@ -297,8 +299,8 @@ def drain() -> None:
 def full() -> None:
     """A full filesystem is reported, and moves nothing."""
     host = find_host("db")
-    host.attempt("f=/var/lib/mysql/ballast; fallocate -l $(($(df -k --output=avail /var/lib/mysql | tail -n 1) - 4096))K $f; "
-                 "cat /dev/zero >>$f")
+    host.attempt("cd /var/lib/mysql; fallocate -l $(($(df -k --output=avail . | tail -n 1) - 4096))K ballast; "
+                 "cat /dev/zero >>ballast")
     wait_for_status(host, "full")
     host.run("rm /var/lib/mysql/ballast")
     settle()
@@ -329,10 +331,9 @@ def power() -> None:
 @chore
 def drill() -> None:
     """The failover test passes, and the history shows it as a test."""
-    start = time.monotonic()
-    print(A.run("ringfence doctor --test-failover --yes"), f"({time.monotonic() - start:.0f} s)")
+    print(A.run("ringfence doctor --test-failover --yes"))
     require_history("failover test")
 
 
-STEPS = {step.__name__: step for step in (boot, setup, spread, move, typo, halt, upgrade, hang, address, backup, restore,
-                                          drain, full, freeze, power, drill)}
+STEPS = {step.__name__: step for step in (boot, setup, spread, move, typo, halt, upgrade, hang, address, backup,
+                                          restore, drain, full, freeze, power, drill)}

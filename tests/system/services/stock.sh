@@ -127,12 +127,12 @@ has_idle_standby() {
 }
 
 broken_standby() {
-	on "$OTHER" sh -c "cp $file /root/original; echo '$typo' >>$file"
+	on "$OTHER" sh -c "cp $file /tmp/original; echo '$typo' >>$file"
 	must 60 "the leader reports the typo" status_says "$HOST" "NOT protected"
 	must 30 "the standby names the typo" status_says "$OTHER" "configuration test.*${typo%% *}"
-	on "$OTHER" sh -c "{ cat /root/original; echo '# edited'; } >$file"
+	on "$OTHER" sh -c "{ cat /tmp/original; echo '# edited'; } >$file"
 	must 60 "the standby reports the different file" status_says "$OTHER" "differ.*${file:0:8}|${file:0:8}.*differ"
-	on "$OTHER" sh -c "cat /root/original >$file"
+	on "$OTHER" sh -c "cat /tmp/original >$file"
 	has_idle_standby
 }
 
