@@ -130,7 +130,8 @@ enum rf_step_result step_need_programs(const char *const *names, char text[RF_ST
 {
 	for (; *names; names++)
 		if (!is_program_installed(*names))
-			return step_fail(text, "The program %s is missing. Install it.", *names);
+			return step_fail(text, "The program %s is missing. Install it.",
+					 *names);
 	return RF_STEP_OK;
 }
 

@@ -31,11 +31,8 @@ is_clean() { shows $1 pool && ! grep -q 'device-missing\|unsafe-fence' /tmp/out;
 try_write() { rfvm io /dev/host$1/$2 write 0 $1; }
 can_write() { [ "$(try_write $1 $2)" = ok ]; }
 count_writable() { for n in $(seq $last); do try_write $1 $n; done 2>&1 | grep -c '^ok'; }
-# device_step ACTION: run the script of a service's device unit on host 1, without udev.
-device_step() {
-	sh -c 'ringfence() { RINGFENCE_SOCKET=/tmp/1.sock /bin/ringfence "$@"; }
-		. "$0"' /test/device $1 pool '' >/tmp/out 2>&1
-}
+# Open or refresh the devices of a service on host 1, without udev.
+start_devices() { RINGFENCE_SOCKET=/tmp/1.sock rf-step devices-start app volume=pool unit=app >/tmp/out 2>&1; }
 write_link() { rfvm io /dev/ringfence/pool/$1 write 0 1; }
 # await NAME COMMAND...: wait until the command succeeds, and end the test if it does not.
 await() {
@@ -58,7 +55,7 @@ for host in 1 2; do configure $host $(seq $((last - 1))); done
 start_host 1
 await "host 1 leads without the first disk" leads 1
 await "status names the missing disk" shows 1 "/dev/host1/1 is missing"
-device_step start || not_ok "$(cat /tmp/out)"
+start_devices || not_ok "$(cat /tmp/out)"
 is "a service gets links to the other disks" "0 $(seq 2 $((last - 1)) | xargs)" "$? $(cd /dev/ringfence/pool && printf '%s\n' * | sort -n | xargs)"
 start_host 2
 add_disks 1
@@ -85,9 +82,9 @@ configure 1 $(seq $last)
 tool 1 "reload --timeout 60"
 is "an added disk is fenced when the reload returns" "0 ok EBADE" "$? $(try_write 1 $last) $(try_write 2 $last)"
 await "the follower reports that the lists differ" shows 2 "$last there"
-device_step refresh 5</dev/ringfence/pool/3
+start_devices 5</dev/ringfence/pool/3
 is "a link that is in use is not redirected" "1 1" "$? $(grep -c 'previous disk is in use' /tmp/out)"
-device_step refresh
+start_devices
 is "the service gets the late, replaced and added disks" "0 ok ok ok" "$? $(write_link 1) $(write_link 3) $(write_link $last)"
 is "the service was not interrupted" start "$(kill $service && cat /tmp/starts)"
 
