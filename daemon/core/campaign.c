@@ -401,7 +401,8 @@ void rf_campaign_abandon(struct rf_core *c, struct volume *v, uint64_t wait_ns)
 static bool needs_slot_votes(const struct rf_core *c)
 {
 	rf_each_other (c, j)
-		if (rf_peer_is_alive(c, j) && !rf_peer_is_heard(c, j))
+		if ((rf_peer_is_alive(c, j) && !rf_peer_is_heard(c, j)) ||
+		    rf_lacks_carrier(c, j))
 			return true;
 	return false;
 }

@@ -187,6 +187,7 @@ static void advance_core(struct rf_core *c)
 		return;
 	rf_migrate_advance(c);
 	rf_rivals_advance(c);
+	rf_impairment_probe_link(c);
 	/* Lock requests start evictions, and then use their results in the same step. */
 	rf_locks_advance(c);
 	if (c->step.volume)

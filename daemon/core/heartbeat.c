@@ -466,6 +466,11 @@ void rf_heartbeat_advance(struct rf_core *c)
 	/* Clear the flag of a temporary fault as soon as it ends (rule READY_NOTICE). */
 	else if (c->heartbeat.health & c->sender.health & ~RF_HEALTH_UNSAFE)
 		c->heartbeat.health &= sample_health(c);
+	/* No slot record may hide a lost carrier, because it could serve as a peer's proof. */
+	if (c->impaired.no_carrier_ns && !(c->heartbeat.health & RF_HEALTH_NO_LINK)) {
+		c->heartbeat.health |= RF_HEALTH_NO_LINK;
+		rf_slot_mark_dirty(c);
+	}
 	rf_slot_push(c);
 	rf_heartbeat_send_advance(c);
 }

@@ -8,6 +8,9 @@
 #define DISKS_CONFIRM_NS (RF_PATH_CONFIRM_MS * RF_MS_NS)
 /* A fencer checks a failed NBD server every 2 s, so even a brief fault is reported for 2 s. */
 #define FENCE_CONFIRM_MIN_NS (3000 * RF_MS_NS)
+/* A peer that has lost its carrier too gets one heartbeat and this time to report that. */
+#define CARRIER_MARGIN_NS (250 * RF_MS_NS)
+#define LINK_PROBE_MIN_NS (25 * RF_MS_NS)
 
 static uint64_t get_onset_ns(uint64_t since_ns, bool is_present, uint64_t now_ns)
 {
@@ -109,6 +112,66 @@ void rf_impairment_advance(struct rf_core *c)
 	rf_heartbeat_send_extra(c);
 }
 
+static uint64_t get_carrier_confirm_ns(const struct rf_core *c)
+{
+	return c->hb_ns + rf_min_u64(c->hb_ns, CARRIER_MARGIN_NS);
+}
+
+bool rf_lacks_carrier(const struct rf_core *c, uint32_t node)
+{
+	if (node == c->me)
+		return c->impaired.no_carrier_ns;
+	return node && c->peer[node].health & RF_HEALTH_NO_LINK && rf_peer_is_alive(c, node);
+}
+
+/* The nodes are tested first, because this function runs in each step. */
+static bool has_owner_without_carrier(const struct rf_core *c)
+{
+	for (uint32_t j = 1; j <= c->nodes; j++) {
+		if (!rf_lacks_carrier(c, j))
+			continue;
+		rf_each_volume (c, v)
+			if (v->claim.owner == j)
+				return true;
+	}
+	return false;
+}
+
+/* A release is written after the slot that ends the leadership, so both records are read. */
+static void read_link_partners(struct rf_core *c)
+{
+	rf_each_other (c, j)
+		if (c->impaired.no_carrier_ns ? rf_peer_is_alive(c, j) : rf_lacks_carrier(c, j))
+			rf_peer_read_slot(c, j);
+	rf_each_volume (c, v)
+		if (v->claim.owner != c->me && v->claim.state == RF_EPOCH_CLAIMED &&
+		    rf_lacks_carrier(c, v->claim.owner))
+			rf_claim_request_read(c, v);
+}
+
+void rf_impairment_probe_link(struct rf_core *c)
+{
+	const uint64_t interval_ns = rf_max_u64(c->hb_ns / 8, LINK_PROBE_MIN_NS);
+	struct host_impairments *h = &c->impaired;
+
+	h->link_fault_ns = get_onset_ns(h->link_fault_ns,
+					RF_RULE(LINK_PROBE, !rf_super_is_pool(&c->super)) &&
+						has_owner_without_carrier(c),
+					c->now);
+	if (!h->link_fault_ns || c->now - h->link_fault_ns >= c->isolation_ns) {
+		h->link_probe_ns = 0;
+		return;
+	}
+	if (c->now < h->link_probe_ns)
+		return;
+	h->link_probe_ns = c->now + interval_ns;
+	read_link_partners(c);
+	/* The owner waits for new slot records of a node with a carrier (rule PEER_PROOF). */
+	if (!h->no_carrier_ns &&
+	    c->now - h->link_fault_ns <= get_carrier_confirm_ns(c) + interval_ns)
+		rf_slot_mark_dirty(c);
+}
+
 struct rf_impairment rf_impairment_get(const struct rf_core *c, const struct volume *v,
 				       enum rf_impairment_kind kind)
 {
@@ -132,7 +195,7 @@ struct rf_impairment rf_impairment_get(const struct rf_core *c, const struct vol
 		return i;
 	case RF_IMPAIRED_CARRIER:
 		i.since_ns = RF_RULE(CARRIER, true) ? h->no_carrier_ns : 0;
-		i.confirm_ns = 2 * c->hb_ns;
+		i.confirm_ns = get_carrier_confirm_ns(c);
 		i.recovery_ns = c->isolation_ns;
 		return i;
 	case RF_IMPAIRED_PARTITION:

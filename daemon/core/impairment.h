@@ -18,6 +18,8 @@ struct host_impairments {
 	uint64_t no_disks_ns, no_carrier_ns, minority_ns;
 	/* Time of the next extra heartbeat (rule STORAGE_PROBE); 0 = none. */
 	uint64_t probe_ns;
+	/* Times at which rule LINK_PROBE began to apply, and of its next reads; 0 = none. */
+	uint64_t link_fault_ns, link_probe_ns;
 	/* Nodes with a disk heartbeat, and those that are reachable. Both include this node. */
 	uint32_t alive, heard;
 };
@@ -37,6 +39,10 @@ void rf_impairment_on_link(struct rf_core *c, bool is_up);
 void rf_impairment_on_datagram(struct rf_core *c);
 void rf_impairment_tick(struct rf_core *c);
 void rf_impairment_advance(struct rf_core *c);
+/* Speed up the exchange through the disks while a volume's owner has no carrier. */
+void rf_impairment_probe_link(struct rf_core *c);
+/* Return true if this node or a live peer has no carrier. */
+bool rf_lacks_carrier(const struct rf_core *c, uint32_t node);
 
 /* Return the state and the waiting times of one kind of impairment. */
 struct rf_impairment rf_impairment_get(const struct rf_core *c, const struct volume *v,

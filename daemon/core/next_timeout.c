@@ -69,6 +69,7 @@ uint64_t rf_core_next_timeout_ns(const struct rf_core *c)
 		take_earlier_time(c, &at, c->heartbeat.write_after_ns);
 	take_earlier_time(c, &at, c->sender.due_ns);
 	take_earlier_time(c, &at, c->impaired.probe_ns);
+	take_earlier_time(c, &at, c->impaired.link_probe_ns);
 	take_earlier_time(c, &at, c->locks.timeout_ns);
 	take_earlier_time(c, &at, c->volume_timeout_ns);
 	return at;
