@@ -244,10 +244,12 @@ enum rf_step_result rf_devices_start(const char *volume, char text[RF_STEP_TEXT_
 		return step_fail(text, "%s: The devices were cut off while they were opened.",
 				 volume);
 	}
-	return result
-		       ?: step_check_record(rf_record_write(step_volume_record(volume, "count"),
-							    "%u\n", l.count),
-					    volume, text);
+	if (result)
+		return result;
+	fprintf(stderr, "%s: Opened the devices in " STEP_LINKS_DIR "/%s.\n", volume, volume);
+	return step_check_record(
+		rf_record_write(step_volume_record(volume, "count"), "%u\n", l.count), volume,
+		text);
 }
 
 /* Calls `visit` once with the number of each device that has a record matching a pattern. */

@@ -125,10 +125,11 @@ static enum rf_step_result start_mount(const struct rf_service *s,
 	snprintf(options, sizeof(options), "%s%s",
 		 strcmp(content.type, "ext4") ? "" : "errors=remount-ro,",
 		 *s->mount_options ? s->mount_options : "defaults");
-	result = mount_device(device, m->path, content.type, options, text);
-	if (!result)
-		step_label_new_filesystem(m->path);
-	return result;
+	if (mount_device(device, m->path, content.type, options, text))
+		return RF_STEP_FAILED;
+	fprintf(stderr, "%s: Mounted %s on %s.\n", s->name, device, m->path);
+	step_label_new_filesystem(m->path);
+	return RF_STEP_OK;
 }
 
 /*

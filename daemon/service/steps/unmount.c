@@ -242,7 +242,9 @@ enum rf_step_result rf_filesystems_stop(const char *volume, const char *service,
 		if (unmount_device(&r.mount[i], message) || await_release(&r.mount[i], message))
 			result = RF_STEP_BUSY;
 	}
-	if (!result)
-		unlink(rf_service_record(volume, service, "mounts"));
-	return result;
+	if (result)
+		return result;
+	unlink(rf_service_record(volume, service, "mounts"));
+	fprintf(stderr, "%s: Unmounted the filesystems.\n", service);
+	return RF_STEP_OK;
 }

@@ -15,8 +15,8 @@ from lab import A, B, LAN, Host, read_setup_commands, require
 PHASES = {
     "decide": r"ringfenced\S* decided ",
     "fence": r"ringfenced\S* active ",
-    "device": r"Finished ringfence-vol0-device",
-    "mount": r"Finished ringfence-data-mount",
+    "device": r"vol0: Opened the devices",
+    "mount": r"data: Mounted ",
 }
 # A session fails after the interval and the timeout of its ping (iscsid.conf), and multipathd then waits
 # for fast_io_fail_tmo (multipath.conf(5)). Each is 5 s by default.
