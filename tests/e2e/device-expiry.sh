@@ -13,10 +13,11 @@ LAB_DATA=$LAB_DEV
 STEP_KEYS=(unit=app)
 
 mkdir "$LAB/bin"
-cat >"$LAB/bin/ringfence-fencer" <<END
+cat >"$LAB/bin/ringfence" <<END
 #!/bin/sh
-[ "\$2" != create ] || cp -a "\$4" "/dev/mapper/\$3"
-[ "\$2" != close ] || [ ! -e "$LAB/stuck" ] || exit 1
+[ "\$1 \$2" = "--sys map" ] || exec "$LAB_BIN/ringfence" "\$@"
+[ "\$3" != create ] || cp -a "\$5" "/dev/mapper/\$4"
+[ "\$3" != close ] || [ ! -e "$LAB/stuck" ] || exit 1
 echo "\$*" >>"$LAB/calls"
 END
 chmod +x "$LAB"/bin/*

@@ -20,7 +20,6 @@ steps_begin() {
 	STEP_NODE=$1
 	[ -z "${STEP_INIT[$1]-}" ] || return 0
 	mkdir -p "$LAB/bin"
-	cp -u "$LAB_BIN/rf-step" "$LAB/bin/"
 	# shellcheck disable=SC2016 # for the inner shell
 	ip netns exec "$LAB_TAG-n$1" unshare --mount --pid --fork --kill-child --mount-proc bash -ec '
 		mount -t tmpfs run /run

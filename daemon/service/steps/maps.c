@@ -10,14 +10,13 @@
 
 #include "daemon/lib/sys/block.h"
 #include "daemon/lib/sys/clock.h"
-#include "daemon/lib/sys/helper.h"
 #include "daemon/lib/sys/process.h"
 #include "daemon/lib/sys/program.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "maps.h"
 
 #define CLOSE_MS 5000
-#define MAP_COMMAND(...) STEP_ARGV(rf_helper_path("ringfence-fencer"), "--map", __VA_ARGS__)
+#define MAP_COMMAND(...) STEP_ARGV("ringfence", "--sys", "map", __VA_ARGS__)
 
 enum rf_step_result step_map_check_lun(const char *volume, const char *lun,
 				       char text[RF_STEP_TEXT_BYTES])
