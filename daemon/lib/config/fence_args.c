@@ -9,7 +9,7 @@
 #include "daemon/lib/sys/text.h"
 #include "fence_args.h"
 
-/* The script steps/device of a service keeps its state in a subdirectory for each volume. */
+/* The device step of a service keeps its records in a subdirectory for each volume. */
 #define DEVICE_STATE_DIR "/run/ringfence-devices"
 
 void rf_fence_args_add(struct rf_fence_args *a, const char *format, ...)

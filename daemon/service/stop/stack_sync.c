@@ -35,8 +35,8 @@ static void record_sync_error(const struct stack_walk *w, const char *path, int 
 
 /*
  * Opens the root of a mount. A mount of this namespace is opened through a detached copy
- * (open_tree(2)), because steps/filesystem kills each process that keeps the original busy. The
- * kernel copies no mount of another namespace, but that script does not unmount one either.
+ * (open_tree(2)), because steps/unmount.c kills each process that keeps the original busy. The
+ * kernel copies no mount of another namespace, but that step does not unmount one either.
  */
 static int open_mount_root(const char *path)
 {

@@ -11,10 +11,7 @@
 #include "ringfence/gate.h"
 #include "stack.h"
 
-/*
- * The service units create dm devices whose names start with this prefix
- * (tools/cli/lib/service/steps/device).
- */
+/* The names of a service's maps start with this prefix (daemon/service/steps/maps.h). */
 #define SERVICE_MAP_PREFIX "ringfence-"
 
 struct stack_walk {
