@@ -12,6 +12,7 @@
 #include "ringfence/error.h"
 #include "tcp.h"
 
+#define RELOAD_INTERVAL_MS 10000
 #define PREPARE_TIMEOUT_MS 10000u
 /* After a failed check, the configuration may have changed. A start fails many checks. */
 #define FACTS_AFTER_FAILURE_MS 1000
@@ -40,13 +41,33 @@ static bool uses_profile_check(const struct rf_check *c, const struct rf_server_
 	return !*c->service.check && (*p->check || p->checks_connections);
 }
 
+/* The rehearsal reports an invalid profile. The checks that were in force stay in force. */
+static void reload_profiles(struct rf_check *c)
+{
+	char error[RF_SERVICE_ERROR_BYTES];
+	struct rf_profiles found;
+
+	if (c->loaded_ms && rf_boot_ms() - c->loaded_ms < RELOAD_INTERVAL_MS)
+		return;
+	c->loaded_ms = rf_boot_ms();
+	if (rf_profiles_load(&found, &c->service, error) && c->profiles.count)
+		return;
+	for (unsigned i = 0; i < found.count; i++)
+		if (i >= c->profiles.count || memcmp(&c->profiles.profile[i], &found.profile[i],
+						     sizeof(*found.profile))) {
+			c->profiles.profile[i] = found.profile[i];
+			c->facts[i] = (struct rf_profile_facts){0};
+			c->facts_ms[i] = 0;
+		}
+	c->profiles.count = found.count;
+}
+
 void rf_check_init(struct rf_check *c, const struct rf_service *s)
 {
 	c->service = *s;
-	memset(c->facts, 0, sizeof(c->facts));
-	memset(c->facts_ms, 0, sizeof(c->facts_ms));
-	if (!rf_profiles_load(&c->profiles, s, c->error))
-		*c->error = 0;
+	c->profiles.count = 0;
+	c->loaded_ms = 0;
+	reload_profiles(c);
 }
 
 void rf_check_describe(const struct rf_check *c, char text[RF_SERVICE_ERROR_BYTES])
@@ -80,6 +101,7 @@ bool rf_check_exists(const struct rf_check *c)
 
 void rf_check_prepare(struct rf_check *c)
 {
+	reload_profiles(c);
 	for (unsigned i = 0; i < c->profiles.count; i++) {
 		struct rf_script script = {.service = &c->service,
 					   .profile = &c->profiles.profile[i],
@@ -189,6 +211,7 @@ enum rf_check_result rf_check_run(struct rf_check *c, char text[RF_CHECK_TEXT_BY
 	enum rf_check_result worst = RF_CHECK_PASSED;
 
 	*text = 0;
+	reload_profiles(c);
 	/* A check that cannot run must not hide the failure of another one. */
 	for (unsigned i = 0; i < c->profiles.count + 2 && (!worst || worst == RF_CHECK_UNKNOWN);
 	     i++) {

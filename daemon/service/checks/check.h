@@ -23,7 +23,7 @@ struct rf_check {
 	struct rf_profiles profiles;
 	struct rf_profile_facts facts[RF_PROFILES_MAX];
 	long long facts_ms[RF_PROFILES_MAX]; /* The boot time of the last query; 0 = none. */
-	char error[RF_SERVICE_ERROR_BYTES];  /* Is "" if all profiles were loaded. */
+	long long loaded_ms; /* The boot time at which the profiles were last read. */
 };
 
 /* Loads the profiles, and starts no process. Call it again when the definition changes. */

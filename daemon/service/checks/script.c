@@ -109,8 +109,11 @@ static bool hide_volume(const struct rf_service *s)
 __attribute__((noreturn)) static void execute_script(const struct rf_script *run,
 						     const char *text)
 {
+	const int oom = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 	sigset_t none;
 
+	/* The supervisor is exempt from the OOM killer, but a script must not be. */
+	(void)!write(oom, "0", 1);
 	setpgid(0, 0);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
