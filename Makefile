@@ -179,6 +179,7 @@ endif
 
 include daemon/build.mk
 include daemon/service/steps/build.mk
+include daemon/supervisor/build.mk
 include fence/build.mk
 include fence/dm/build.mk
 include tools/common/build.mk
@@ -275,7 +276,7 @@ endef
 install: all install-lib install-man
 	$(call rf_install,0755,$(SBINDIR),$(addprefix $(B)/bin/,ringfenced ringfence-exporter))
 	$(call rf_install,0755,$(BINDIR),$(filter $(B)/bin/ringfence,$(rf_built)))
-	$(call rf_install,0755,$(LIBEXECDIR),$(filter $(B)/bin/ringfence-fencer,$(rf_built)))
+	$(call rf_install,0755,$(LIBEXECDIR),$(filter $(B)/bin/ringfence-fencer $(B)/bin/ringfence-supervisor,$(rf_built)))
 	$(call rf_install,0755,$(OCFDIR)/ringfence,tools/integration/agents/ocf/volume)
 	$(call rf_install,0755,$(SBINDIR),tools/integration/agents/fence/fence_ringfence)
 	$(call rf_install,0755,$(DATADIR)/keepalived,$(addprefix tools/integration/agents/keepalived/,notify leads))

@@ -43,7 +43,7 @@ expected() {
 	echo "755 usr/lib/ocf/resource.d/ringfence/volume"
 	for f in ringfenced.service ringfence-exporter.service ringfence-leader@.target \
 		ringfence-is-leader@.service ringfence-is-not-leader@.service \
-		ringfence-gates.service ringfence-target.service; do
+		ringfence-gates.service ringfence-supervisor.service ringfence-target.service; do
 		echo "644 usr/lib/systemd/system/$f"
 	done
 	for f in chroot modules reboot; do echo "644 usr/share/ringfence/systemd/hooks-$f.conf"; done
@@ -62,6 +62,8 @@ expected() {
 	echo "755 usr/share/ringfence/selinux/load"
 	echo "644 etc/sos/extras.d/ringfence"
 	echo "644 etc/needrestart/conf.d/ringfence.conf"
+	echo "755 usr/libexec/ringfence/ringfence-supervisor"
+	echo "755 etc/ringfence/hooks.d/40-storage"
 	echo "755 etc/ringfence/hooks.d/50-systemd"
 	echo "644 usr/share/bash-completion/completions/ringfence"
 }

@@ -67,6 +67,9 @@ _TABLE: list[tuple[str, str]] = [
     # The tools use the on-disk records and the control socket.
     ("tools/libringfence", "daemon/lib/cache"),
     ("daemon/service/steps", "stop tools/libringfence"),
+    ("daemon/supervisor/logic", "daemon/service/steps daemon/service/checks"),
+    ("daemon/supervisor/tasks", "daemon/service/steps daemon/service/systemd"),
+    ("daemon/supervisor", "supervisor/logic supervisor/tasks"),
     ("tools/lvm", "libringfence daemon/lib/area"),
     ("tools/common", "libringfence daemon/lib/format daemon/lib/status daemon/lib/sys"),
     ("tools/exporter", "common"),

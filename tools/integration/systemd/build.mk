@@ -11,7 +11,7 @@ CATALOGDIR ?= $(PREFIX)/lib/systemd/catalog
 SYSCONFDIR ?= /etc
 
 RF_UNITS := ringfenced.service ringfence-gates.service ringfence-exporter.service ringfence-leader@.target \
-	ringfence-is-leader@.service ringfence-is-not-leader@.service ringfence-target.service
+	ringfence-is-leader@.service ringfence-is-not-leader@.service ringfence-supervisor.service ringfence-target.service
 
 # $(call rf_install_paths,DIRECTORY,NAME,FILE[,MODE]) installs FILE as DIRECTORY/NAME and replaces
 # variables such as @SBINDIR@ with the installation paths.
@@ -48,5 +48,5 @@ install-systemd: $(B)/ringfence.catalog $(B)/bin/ringfence-generator
 	$(call rf_install,0644,$(CATALOGDIR),$(B)/ringfence.catalog)
 	$(call rf_install,0644,$(DATADIR)/systemd,$(addprefix tools/integration/systemd/hooks-,chroot.conf modules.conf reboot.conf))
 	$(call rf_install,0755,$(DATADIR)/systemd,tools/integration/systemd/daemon-ends tools/integration/udev/await-key)
-	$(call rf_install,0755,$(SYSCONFDIR)/ringfence/hooks.d,tools/integration/systemd/50-systemd)
+	$(call rf_install,0755,$(SYSCONFDIR)/ringfence/hooks.d,$(addprefix tools/integration/systemd/,40-storage 50-systemd))
 	$(if $(DESTDIR),,@tools/integration/systemd/prepare '$(SYSUSERSDIR)/ringfence.conf' '$(TMPFILESDIR)/ringfence.conf')

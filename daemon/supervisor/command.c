@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Sends the request of a generated unit to the supervisor. See command.h. */
+#include <limits.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <systemd/sd-login.h>
+#include <unistd.h>
+
+#include "command.h"
+#include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/process.h"
+#include "fronts.h"
+
+/* systemd restarts a supervisor well within this time. */
+#define CONNECT_MS 15000
+#define CONNECT_RETRY_MS 100
+
+static int print_usage(void)
+{
+	fputs("Usage: ringfence-supervisor [up|down devices|mounts|addresses|service NAME]\n"
+	      "       ringfence-supervisor refresh VOLUME\n"
+	      "systemd runs this program. See ringfence-services(7).\n",
+	      stderr);
+	return RF_EXIT_USAGE;
+}
+
+static bool is_started_by_supervisor(const char *verb)
+{
+	char path[PATH_MAX], *unit = NULL;
+
+	if (sd_pid_get_unit(0, &unit) < 0)
+		return false;
+	snprintf(path, sizeof(path), SYNC_DIRECTORY "/%s.%s", unit, verb);
+	free(unit);
+	return !access(path, F_OK);
+}
+
+/* Each request is idempotent, so it is repeated if the supervisor restarts. */
+static void send_request(enum rf_local_verb verb, enum rf_service_level level, const char *name,
+			 struct rf_local_reply *reply)
+{
+	for (long long until_ms = rf_boot_ms() + CONNECT_MS;; poll(NULL, 0, CONNECT_RETRY_MS)) {
+		const int fd = rf_local_request_send(verb, level, name);
+
+		if (fd >= 0) {
+			while (!rf_local_request_receive(fd, -1, reply))
+				;
+			close(fd);
+			if (reply->code != RF_EXIT_UNREACHABLE)
+				return;
+			until_ms = rf_boot_ms() + CONNECT_MS;
+		} else if (rf_boot_ms() >= until_ms) {
+			*reply = (struct rf_local_reply){.code = RF_EXIT_UNREACHABLE};
+			snprintf(
+				reply->text, sizeof(reply->text),
+				"Failed to connect to the supervisor: %s. Run `systemctl start "
+				"ringfence-supervisor`.",
+				strerror(-fd));
+			return;
+		}
+	}
+}
+
+static int change_wanted_state(enum rf_local_verb verb, char *name)
+{
+	char *const start[] = {"ringfence", "start", "--", name, NULL};
+	char *const stop[] = {"ringfence",      "stop", "--unmount", "--reason",
+			      "systemctl stop", "--",   name,        NULL};
+
+	rf_exec("ringfence", verb == RF_LOCAL_UP ? start : stop);
+	fprintf(stderr, "Failed to run ringfence: %m\n");
+	return RF_EXIT_UNREACHABLE;
+}
+
+int command_run(int argc, char **argv)
+{
+	static const char *const levels[] = {"", "devices", "mounts", "addresses", "service"};
+	const enum rf_local_verb verb = !strcmp(*argv, "up")     ? RF_LOCAL_UP
+					: !strcmp(*argv, "down") ? RF_LOCAL_DOWN
+								 : RF_LOCAL_REFRESH;
+	enum rf_service_level level = RF_LEVEL_SERVICE;
+	struct rf_local_reply reply;
+
+	while (level && (argc != 3 || strcmp(argv[1], levels[level])))
+		level--;
+	if (verb == RF_LOCAL_REFRESH ? argc != 2 || strcmp(*argv, "refresh") : !level)
+		return print_usage();
+	if (is_started_by_supervisor(*argv))
+		return 0;
+	send_request(verb, level, argv[argc - 1], &reply);
+	if (!reply.code && reply.has_work && level == RF_LEVEL_SERVICE)
+		return change_wanted_state(verb, argv[argc - 1]);
+	if (reply.code) {
+		fprintf(stderr, "%s\n", reply.text);
+		sd_notifyf(0, "STATUS=%s", reply.text);
+	}
+	return (int)reply.code;
+}
