@@ -22,7 +22,10 @@
 #define RF_SERVICE_HOLD_FILE "hold"
 /* Exists while the storage and the addresses are in place, so that the units may start. */
 #define RF_SERVICE_READY_FILE "ready"
-/* Holds the volume in its first line, and then each unit that stops with the service. */
+/*
+ * Tells the orderly stop what belongs to the service. The first line names the volume. Each
+ * other line holds a unit of the service, a mount point, or a space and a generated unit.
+ */
 #define RF_SERVICE_UNITS_FILE "units"
 
 /* Each level includes the preceding ones. */
@@ -60,7 +63,7 @@ struct rf_local_reply {
 	uint32_t code; /* Holds an RF_EXIT_* code. */
 	/*
 	 * RF_LEVEL_SERVICE: the request changes the wanted state, which `ringfence start` or
-	 * `stop` must do. RF_LOCAL_RELEASE: something was still set up.
+	 * `stop` must do. RF_LOCAL_RELEASE: the storage was still in use.
 	 */
 	uint32_t has_work;
 	char text[RF_SERVICE_ERROR_BYTES];

@@ -132,8 +132,6 @@ expect_output "journalctl"
 mv "$LAB/a/etc/"{start-fails,queries-fail}
 expect_exit 69 on a ringfence "${unenforced[@]}" --yes
 expect_output "ringfenced.service: Failed to query"
-expect_exit 69 on a ringfence --sys stop-programs
-expect_output "Failed to query whether the host shuts down"
 rm "$LAB/a/etc/queries-fail"
 expect_json '.changes == ["start"] and .role == "leader" and .next == "ringfence join a"' on a ringfence "${unenforced[@]}"
 

@@ -7,7 +7,6 @@
 
 #include "daemon/service/service_parts.h"
 #include "daemon/service/stop/addresses.h"
-#include "daemon/service/stop/shutdown.h"
 #include "daemon/service/stop/writeback.h"
 #include "daemon/lib/sys/helper.h"
 #include "daemon/lib/sys/process.h"
@@ -71,27 +70,6 @@ static int check_unclaimed(const char *device)
 	return 0;
 }
 
-/*
- * Returns RF_EXIT_YES if the host shuts down, and a program of any volume has yet to stop. If
- * systemd or the daemon does not reply, the caller must still write its caches back.
- */
-static int stop_shutdown_programs(void)
-{
-	const enum rf_shutdown_state state = rf_shutdown_query();
-	struct rf_ctl_request request;
-	char text[RF_CTL_TEXT_BYTES];
-
-	if (state == RF_SHUTDOWN_UNKNOWN)
-		return fail(RF_EXIT_UNREACHABLE, "Failed to query whether the host shuts down. "
-						 "Check that `systemctl status` works.");
-	if (state != RF_SHUTDOWN_UNITS_STOPPED)
-		return state == RF_SHUTDOWN_HAS_UNITS ? RF_EXIT_YES : RF_EXIT_NO;
-	if (!control_init_request(&request, RF_CTL_LEAVE, "") &&
-	    control_query_text(&request, NULL, NULL, text) == RF_EXIT_TIMED_OUT)
-		return RF_EXIT_YES;
-	return RF_EXIT_NO;
-}
-
 /* The fencer manages the linear maps of a service, because it also closes them by itself. */
 static int run_map_command(char **argv)
 {
@@ -112,8 +90,6 @@ int system_calls_run(int argc, char **argv)
 	if (argc == 2 && !strcmp(argv[0], "drop-address") &&
 	    service_address_parse(argv[1], &address))
 		return drop_address(&address, argv[1]);
-	if (argc == 1 && !strcmp(argv[0], "stop-programs"))
-		return stop_shutdown_programs();
 	if (argc > 1 && !strcmp(argv[0], "fsync"))
 		return flush_paths(fsync, argv + 1);
 	if (argc > 1 && !strcmp(argv[0], "syncfs"))
@@ -127,6 +103,6 @@ int system_calls_run(int argc, char **argv)
 	return fail(RF_EXIT_USAGE,
 		    "Invalid arguments. Use --sys fsync PATH..., --sys syncfs PATH..., --sys "
 		    "writeback VOLUME, --sys drop-address ADDRESS/PREFIX, --sys unused DEVICE, "
-		    "--sys map ACTION NAME [DEVICE], --sys stop-programs or --sys limit TIME "
+		    "--sys map ACTION NAME [DEVICE] or --sys limit TIME "
 		    "COMMAND...");
 }

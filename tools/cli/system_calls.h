@@ -9,8 +9,6 @@
  *   ringfence --sys writeback VOLUME       Write back all caches on a service's devices.
  *   ringfence --sys drop-address ADDRESS   Remove an address with rf_address_drop().
  *   ringfence --sys unused DEVICE          Exit with 107 if the device is mounted or claimed.
- *   ringfence --sys stop-programs          In a shutdown, stop them. Exit with 0 while any
- * runs.
  */
 #ifndef RF_TOOLS_CLI_SYSTEM_CALLS_H
 #define RF_TOOLS_CLI_SYSTEM_CALLS_H

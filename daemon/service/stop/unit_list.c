@@ -3,13 +3,14 @@
 #include <ctype.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <glob.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#include "daemon/service/service_parts.h"
+#include "daemon/service/local_request.h"
 #include "unit_list.h"
 
 #define MOUNT_NOTICE_MS 2000
@@ -29,7 +30,8 @@ static enum rf_unit_kind classify_unit(const char *name)
 {
 	const char *type = strrchr(name, '.') ?: "";
 
-	if (!strcmp(type, ".target"))
+	if (!strcmp(type, ".target") || !fnmatch("ringfence-*-announce.service", name, 0) ||
+	    !fnmatch("ringfence-*-cutoff.service", name, 0))
 		return RF_UNIT_OTHER;
 	return !strcmp(type, ".mount") || !strcmp(type, ".automount") || !strcmp(type, ".swap")
 		       ? RF_UNIT_STORAGE
@@ -145,7 +147,7 @@ static void add_services_after_mount(struct mount_user_search *q, const char *di
 	struct rf_bus_object o = {.bus = q->bus};
 
 	name_mount_unit(name, directory);
-	if (strlen(name) >= UNIT_NAME_BYTES ||
+	if (strlen(name) >= RF_SERVICE_UNIT_BYTES ||
 	    sd_bus_path_encode(RF_SYSTEMD_PATH "/unit", name, &path) < 0)
 		return;
 	o.path = path;
@@ -155,48 +157,53 @@ static void add_services_after_mount(struct mount_user_search *q, const char *di
 	free(path);
 }
 
-static void add_mount_users(const struct service *s, void *search)
+static void add_service_line(struct mount_user_search *q, const char *line)
 {
-	struct mount_user_search *q = search;
-	struct service_part part;
 	char directory[PATH_MAX];
 
-	for (unsigned i = 0; i < s->files && !strcmp(s->volume, q->volume); i++) {
-		service_part_load(&s->file[i], &part);
-		if (part.kind == PART_FILESYSTEM && realpath(part.directory, directory))
+	if (*line == '/') {
+		if (realpath(line, directory))
 			add_services_after_mount(q, directory);
+	} else if (!add_bound_unit(q->list, line + (*line == ' '))) {
+		q->has_failed = true;
+	} else if (*line == ' ') {
+		find_bound_unit(q->list, line + 1)->kind = RF_UNIT_OTHER;
 	}
 }
 
-/* A drop-in belongs to a unit of the administrator, and any other unit file to a step. */
-static void classify_generated_units(const struct service *s, void *list)
+/* The list outlives a supervisor that has died, so the units stop without one. */
+static void add_service_units(struct mount_user_search *q, const char *path)
 {
-	char name[UNIT_NAME_BYTES];
+	FILE *f = fopen(path, "re");
+	char line[PATH_MAX];
 
-	for (unsigned i = 0; i < s->files; i++) {
-		struct rf_bound_unit *u =
-			service_file_unit(&s->file[i], name) && !strstr(s->file[i].path, ".d/")
-				? find_bound_unit(list, name)
-				: NULL;
-
-		if (u)
-			u->kind = fnmatch("*-cutoff.service", name, 0) ? RF_UNIT_STORAGE
-								       : RF_UNIT_OTHER;
+	for (bool is_first = true; f && fgets(line, sizeof(line), f); is_first = false) {
+		line[strcspn(line, "\n")] = 0;
+		if (is_first && strcmp(line, q->volume))
+			break;
+		q->list->has_service = true;
+		if (!is_first)
+			add_service_line(q, line);
 	}
+	if (f)
+		fclose(f);
 }
 
 bool rf_unit_list_load(struct rf_unit_list *l, sd_bus *bus, const char *volume)
 {
-	char target[UNIT_NAME_BYTES];
+	char target[RF_SERVICE_UNIT_BYTES];
 	struct mount_user_search search = {.list = l, .bus = bus, .volume = volume};
+	glob_t files = {0};
 	bool is_complete;
 
-	service_for_each(add_mount_users, &search);
+	glob(RF_SERVICES_RUN_DIR "/*/" RF_SERVICE_UNITS_FILE, 0, NULL, &files);
+	for (size_t i = 0; i < files.gl_pathc; i++)
+		add_service_units(&search, files.gl_pathv[i]);
+	globfree(&files);
 	snprintf(target, sizeof(target), "ringfence-leader@%.231s.target", volume);
 	is_complete = add_bound_unit(l, target) && !search.has_failed;
 	for (unsigned i = 0; is_complete && i < l->count; i++)
 		is_complete = add_dependent_units(l, bus, i);
-	service_for_each(classify_generated_units, l);
 	return is_complete;
 }
 

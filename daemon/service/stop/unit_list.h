@@ -3,18 +3,17 @@
 #ifndef RF_DAEMON_SERVICE_STOP_UNIT_LIST_H
 #define RF_DAEMON_SERVICE_STOP_UNIT_LIST_H
 
-#include "daemon/service/service_list.h"
+#include "daemon/service/definition.h"
 #include "daemon/service/systemd_bus.h"
 
 enum rf_unit_kind {
 	RF_UNIT_PROGRAM,
-	/* The unit is a mount, or a step that `ringfence setup service` has generated. */
-	RF_UNIT_STORAGE,
-	RF_UNIT_OTHER, /* The unit runs nothing, or stops only after the gate has closed. */
+	RF_UNIT_STORAGE, /* The unit is a mount or a swap area. */
+	RF_UNIT_OTHER,   /* The unit is a target, or only stands for a part of a service. */
 };
 
 struct rf_bound_unit {
-	char name[UNIT_NAME_BYTES], *path;
+	char name[RF_SERVICE_UNIT_BYTES], *path;
 	enum rf_unit_kind kind;
 	char **after; /* The units that stop only after this one. */
 	/* The next six members hold the result of the last query. */
@@ -32,6 +31,7 @@ struct rf_bound_unit {
 struct rf_unit_list {
 	struct rf_bound_unit *unit;
 	unsigned count;
+	bool has_service; /* The supervisor provides a service on the volume. */
 };
 
 #define rf_each_unit(list, u) \

@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
+#include "daemon/service/local_request.h"
+#include "ringfence/control.h"
 #include "unit_list.h"
 #include "units.h"
 
@@ -22,8 +24,9 @@
 #define KILL_INTERVAL_MS 1000
 /* A process in uninterruptible sleep survives SIGKILL, so the wait for its exit is limited. */
 #define KILLED_WAIT_MS 3000
-/* A generated unit may report for this long that something blocks its stop. */
-#define BLOCKED_MS 2000
+#define UNMOUNT_MS 10000
+/* This time also covers the restart of a supervisor that hangs. */
+#define RELEASE_MS 20000
 #define TIMEOUT_DEFECT "it exceeded its stop timeout and was killed"
 
 struct unit_step {
@@ -70,10 +73,10 @@ bool rf_units_include_caller(const char *volume)
 }
 
 /* Appends the first defect of each unit, if there is room for it. */
-static void record_defect(const struct unit_step *s, const char *unit, const char *cause)
+static void record_defect(struct rf_unit_stop *stop, const char *unit, const char *cause)
 {
-	char *text = s->stop->defect, subject[80];
-	const size_t used = strlen(text), room = sizeof(s->stop->defect) - used;
+	char *text = stop->defect, subject[80];
+	const size_t used = strlen(text), room = sizeof(stop->defect) - used;
 
 	snprintf(subject, sizeof(subject), "The stop of %.55s ", unit);
 	if (!strstr(text, subject) &&
@@ -154,9 +157,6 @@ static const char *find_stop_defect(struct rf_bus_object *o, const struct rf_bou
 		return TIMEOUT_DEFECT;
 	if (!u->was_running || !strstr(u->name, ".service"))
 		return NULL;
-	if (u->kind == RF_UNIT_STORAGE)
-		return strstr(rf_bus_get_text(o, "Service.StatusText", text), "SIGKILL") ? text
-											 : NULL;
 	if (!u->has_failed)
 		return NULL;
 	if (!strcmp(rf_bus_get_text(o, "Service.Result", text), "timeout"))
@@ -174,7 +174,7 @@ static void finish_unit_step(struct unit_step *s)
 	char text[PATH_MAX];
 
 	if (!s->bus)
-		record_defect(s, "the units", "systemd did not reply");
+		record_defect(s->stop, "the units", "systemd did not reply");
 	rf_each_unit (&s->list, u) {
 		struct rf_bus_object o = {.bus = s->bus, .path = u->path};
 		const char *defect =
@@ -183,7 +183,7 @@ static void finish_unit_step(struct unit_step *s)
 		if (o.has_failed)
 			defect = "systemd did not report its result";
 		if (defect)
-			record_defect(s, u->name, defect);
+			record_defect(s->stop, u->name, defect);
 		if (s->bus && u->kind == s->kind && u->has_failed)
 			rf_bus_call_manager(s->bus, "ResetFailedUnit", NULL, "s", u->name);
 	}
@@ -206,7 +206,7 @@ static bool has_unlimited_stop(const struct unit_step *s)
 
 static void kill_programs(struct unit_step *s)
 {
-	record_defect(s, s->running->name, "it did not stop in time and was killed");
+	record_defect(s->stop, s->running->name, "it did not stop in time and was killed");
 	rf_each_unit (&s->list, u)
 		if (u->kind == RF_UNIT_PROGRAM && u->is_running)
 			rf_bus_call_manager(s->bus, "KillUnit", NULL, "ssi", u->name, "all",
@@ -231,7 +231,7 @@ static void abandon_unkillable_programs(struct unit_step *s, long long now_ms)
 		    strcmp(rf_bus_get_text(&o, "Service.Result", result), "timeout"))
 			continue;
 		u->is_abandoned = s->has_abandoned = true;
-		record_defect(s, u->name, "it has not exited after SIGKILL");
+		record_defect(s->stop, u->name, "it has not exited after SIGKILL");
 	}
 }
 
@@ -284,6 +284,9 @@ void rf_units_stop_programs(struct rf_unit_stop *stop)
 		if (now_ms >= limit_ms + KILLED_WAIT_MS)
 			break;
 	}
+	stop->has_service |= s.list.has_service || !s.is_loaded;
+	rf_each_unit (&s.list, u)
+		stop->has_mount_units |= u->kind == RF_UNIT_STORAGE;
 	finish_unit_step(&s);
 }
 
@@ -316,41 +319,57 @@ void rf_units_undo_stop(const char *volume)
 	rf_unit_list_free(&s.list);
 }
 
-/* Returns a generated unit whose status text, in `text`, reports what blocks its stop. */
-static const struct rf_bound_unit *find_blocked_unit(const struct unit_step *s,
-						     char text[PATH_MAX])
-{
-	rf_each_unit (&s->list, u) {
-		struct rf_bus_object o = {.bus = s->bus, .path = u->path};
-
-		if (s->bus && u->kind == RF_UNIT_STORAGE && u->is_running &&
-		    *rf_bus_get_text(&o, "Service.StatusText", text))
-			return u;
-	}
-	return NULL;
-}
-
-bool rf_units_stop_storage(struct rf_unit_stop *stop)
+/* Returns true if any mount unit was active. */
+static bool stop_mount_units(struct rf_unit_stop *stop)
 {
 	struct unit_step s = {.stop = stop, .kind = RF_UNIT_STORAGE};
-	const long long start_ms = rf_boot_ms();
+	const long long limit_ms = rf_boot_ms() + UNMOUNT_MS;
 	bool was_running = false;
-	char text[PATH_MAX];
 
 	for (; !advance_unit_step(&s) || s.running; await_unit_change(&s)) {
-		const long long waited_ms = rf_boot_ms() - start_ms;
-		const struct rf_bound_unit *blocked =
-			waited_ms >= BLOCKED_MS ? find_blocked_unit(&s, text) : NULL;
-
 		was_running = true;
-		if (!blocked && waited_ms < UNMOUNT_SECONDS * 1000)
+		if (rf_boot_ms() < limit_ms)
 			continue;
-		if (blocked)
-			record_defect(&s, blocked->name, text);
-		else if (s.running)
-			record_defect(&s, s.running->name, "it timed out");
+		if (s.running)
+			record_defect(stop, s.running->name, "it timed out");
 		break;
 	}
 	finish_unit_step(&s);
 	return was_running;
+}
+
+/* The request is repeated if the supervisor restarts. */
+static bool release_services(struct rf_unit_stop *stop)
+{
+	struct rf_local_reply reply = {.code = RF_EXIT_UNREACHABLE};
+	const long long limit_ms = rf_boot_ms() + RELEASE_MS;
+	int fd = -1;
+
+	while (reply.code == RF_EXIT_UNREACHABLE && rf_boot_ms() < limit_ms) {
+		if (fd < 0)
+			fd = rf_local_request_send(RF_LOCAL_RELEASE, RF_LEVEL_NONE,
+						   stop->volume);
+		/* Without a connection, this call only waits. */
+		if (rf_local_request_receive(fd, QUERY_MAX_MS, &reply)) {
+			close(fd);
+			fd = -1;
+		} else if (stop->on_wait) {
+			stop->on_wait(stop->ctx, fd < 0 ? "ringfence-supervisor to start"
+							: "the filesystems to be unmounted");
+		}
+	}
+	if (fd >= 0)
+		close(fd);
+	if (reply.code == RF_EXIT_UNREACHABLE)
+		strcpy(reply.text, "ringfence-supervisor has not completed it in time");
+	if (*reply.text)
+		record_defect(stop, "the storage", reply.text);
+	return reply.code || reply.has_work;
+}
+
+bool rf_units_stop_storage(struct rf_unit_stop *stop)
+{
+	const bool had_mount_units = stop->has_mount_units && stop_mount_units(stop);
+
+	return (stop->has_service && release_services(stop)) || had_mount_units;
 }

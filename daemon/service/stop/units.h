@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Stops the systemd units that depend on the leadership of a volume, while the volume is still
- * writable. The programs stop first, and the units that provide their storage and addresses
- * stop in a second step.
+ * writable. The programs stop first. In a second step, the mount units stop, and the supervisor
+ * removes the filesystems and addresses of the services.
  */
 #ifndef RF_DAEMON_SERVICE_STOP_UNITS_H
 #define RF_DAEMON_SERVICE_STOP_UNITS_H
 
 #include <stdint.h>
 
-#include "daemon/service/service_list.h"
 #include "progress.h"
 
-/* While this path with the volume's name exists, ringfence-is-leader@.service fails. */
+/* While this path with the volume's name exists, neither ringfence-is-leader@.service nor a
+ * unit of a service starts. */
 #define RF_UNITS_HOLD_PREFIX "/run/ringfence-hold-"
 
 struct rf_unit_stop {
@@ -24,6 +24,7 @@ struct rf_unit_stop {
 	uint64_t kill_ns;
 	rf_stop_progress_fn *on_wait; /* May be NULL. */
 	void *ctx;
+	bool has_mount_units, has_service; /* rf_units_stop_programs() sets these members. */
 	char defect[RF_STOP_TEXT_BYTES]; /* Receives why the stop was not clean; "" = it was. */
 };
 
@@ -34,8 +35,8 @@ bool rf_units_include_caller(const char *volume);
 /* Stops the programs. Returns when they have stopped, or shortly after they were killed. */
 void rf_units_stop_programs(struct rf_unit_stop *stop);
 /*
- * Unmounts the filesystems and removes the addresses and devices. Does not wait long for a busy
- * filesystem. Returns false if no such unit was active.
+ * Unmounts the filesystems and removes the addresses. Does not wait long for a busy filesystem.
+ * Returns true if the volume may have received data since the caller wrote it back.
  */
 bool rf_units_stop_storage(struct rf_unit_stop *stop);
 /* Cancels an incomplete stop, and requests the start of the units that it has stopped. */
