@@ -16,6 +16,7 @@
 #include "daemon/stop/sequence.h"
 #include "daemon/state/service_requests.h"
 #include "daemon/stop/move.h"
+#include "daemon/health/supervision.h"
 #include "ringfenced.h"
 #include "status_report.h"
 #include "daemon/node/handover.h"
@@ -151,6 +152,8 @@ const struct rf_control_ops rf_control_backend_ops = {
 	.get_stop_result = backend_get_stop_result,
 	.move = backend_move,
 	.request_service = backend_request_service,
+	.supervise = rf_supervision_on_report,
+	.end_round = rf_supervision_on_round_end,
 	.leave = rf_stop_leave,
 	.status = rf_report_send_status,
 	.cluster = rf_report_send_cluster,

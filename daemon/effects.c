@@ -25,6 +25,7 @@
 #include "daemon/state/service_records.h"
 #include "daemon/watchdog/policy.h"
 #include "daemon/stop/sequence.h"
+#include "daemon/health/supervision.h"
 #include "ringfenced.h"
 #include "fencer_respawn.h"
 #include "daemon/health/failover.h"
@@ -156,6 +157,7 @@ static void effect_begin_stop(void *ctx, const struct rf_stop_request *request)
 	if (volume == UINT32_MAX)
 		return;
 	rf_failover_on_stop(p->daemon, volume);
+	rf_supervision_on_role_change(p->daemon, volume);
 	rf_stop_start(p->daemon, volume, request->epoch);
 }
 

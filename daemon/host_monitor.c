@@ -11,7 +11,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "daemon/faults/reports.h"
+#include "daemon/faults/service_reports.h"
 #include "daemon/hooks/client.h"
 #include "daemon/io/helper_client.h"
 #include "daemon/lib/format/last_run.h"
@@ -36,12 +36,8 @@ struct host_reply {
 
 static struct {
 	struct rf_helper_client client;
-	/* Key 0 requests the checks, and key N + 1 saves a run of the services of volume N. */
+	/* Key 0 requests the checks, and key N + 1 saves a run of a service of volume N. */
 	struct rf_helper_slot slot[1 + RF_CONFIG_VOLUMES_MAX];
-	struct service_run {
-		uint32_t id; /* The host that runs the services (last_run.h); 0 = none. */
-		uint64_t seen_s, saved_s; /* Unix times; 0 = never. */
-	} run[RF_CONFIG_VOLUMES_MAX];
 	struct host_reply reply;
 	struct rf_timer timer;
 	unsigned missing_helpers; /* Number of helper processes that await their restart. */
@@ -134,42 +130,46 @@ static void on_helper_change(void *daemon, const char *name, bool is_running)
 	update_helper_fault(daemon);
 }
 
-/* Returns the ID of the leader if it has reported that all its services run, and otherwise 0.
- */
-static uint32_t find_running_host(const struct volume_state *m)
+/* Returns the ID of a run if the leader has reported that the service runs, and otherwise 0. */
+static uint32_t find_service_run(const struct volume_state *m, const struct rf_local_service *s)
 {
 	const struct area_state *p = m->area_state;
-	struct rf_condition c = {.is_active = m->role == RF_ROLE_ACTIVE,
-				 .is_service_down = m->is_service_down,
-				 .services = m->services};
+	const struct rf_service_view *v = rf_service_get_view(m, s);
 	struct rf_core_peer peer;
 
-	if (rf_is_pool(p) || !m->leader)
+	if (!v || v->state != RF_RUN_RUNNING)
 		return 0;
-	if (m->leader != p->daemon->config.node)
-		rf_reports_get(&c, p, m->leader, m->number);
-	if (!c.is_active || c.is_service_down || !c.services.count)
-		return 0;
-	rf_core_peer(rf_node_core(p->node), m->leader, &peer);
-	return rf_last_run_id(p->area.super.id.cluster, peer.host);
+	rf_core_peer(rf_node_core(p->node), v->node, &peer);
+	return rf_last_run_service_id(rf_last_run_id(p->area.super.id.cluster, peer.host),
+				      s->report.name);
 }
 
-/* Saves a run at its start and end, and at intervals in case this host loses power. */
-static void follow_service_run(const struct daemon *d, uint32_t volume)
+/*
+ * Saves a run at its start and end, and at intervals in case this host loses power. The
+ * services of a volume share a request, so one of them is saved in each poll.
+ */
+static void follow_service_runs(const struct daemon *d, uint32_t volume)
 {
-	const uint32_t id = find_running_host(&d->volume_state[volume]);
-	struct service_run *run = &host_monitor.run[volume];
+	bool has_submitted = false;
 
-	if (!run->id)
-		*run = (struct service_run){.id = id};
-	if (id == run->id)
-		run->seen_s = rf_unix_ns() / 1000000000u;
-	if (run->id && (id != run->id || run->seen_s - run->saved_s >= RUN_SAVE_S) &&
-	    !rf_helper_client_submit(
-		    &host_monitor.client,
-		    (struct rf_helper_request){volume + 1, run->id, run->seen_s}, 0))
-		*run = (struct service_run){id, rf_unix_ns() / 1000000000u,
-					    id == run->id ? run->seen_s : 0};
+	rf_each_local_service (&d->volume_state[volume], s) {
+		const uint32_t id = find_service_run(&d->volume_state[volume], s);
+		struct rf_service_run *run = &s->run;
+
+		if (!run->id)
+			*run = (struct rf_service_run){.id = id};
+		if (id == run->id)
+			run->seen_s = rf_unix_ns() / 1000000000u;
+		if (has_submitted || !run->id ||
+		    (id == run->id && run->seen_s - run->saved_s < RUN_SAVE_S))
+			continue;
+		has_submitted = true;
+		if (!rf_helper_client_submit(
+			    &host_monitor.client,
+			    (struct rf_helper_request){volume + 1, run->id, run->seen_s}, 0))
+			*run = (struct rf_service_run){id, rf_unix_ns() / 1000000000u,
+						       id == run->id ? run->seen_s : 0};
+	}
 }
 
 static void on_host_timer(struct rf_timer *t, uint64_t now_ns)
@@ -183,7 +183,7 @@ static void on_host_timer(struct rf_timer *t, uint64_t now_ns)
 	for (uint32_t i = 0; i < d->areas; i++)
 		rf_seen_epochs_retry(&d->area_state[i]->seen_epochs);
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		follow_service_run(d, i);
+		follow_service_runs(d, i);
 	rf_helper_client_submit(&host_monitor.client, (struct rf_helper_request){0}, 0);
 	rf_loop_set_timer(d->loop, t, now_ns + HOST_POLL_NS);
 }

@@ -23,6 +23,7 @@
 #include "daemon/lib/sys/secret.h"
 #include "daemon/control/server.h"
 #include "daemon/storage/heartbeat_monitor.h"
+#include "daemon/health/supervision.h"
 #include "daemon/storage/reopen.h"
 #include "daemon/storage/volume_wait.h"
 #include "daemon/lib/format/assert.h"
@@ -467,6 +468,7 @@ static void attach_to_loop(struct daemon *d)
 	rf_heartbeat_attach(d);
 	rf_fault_notify_attach(d);
 	rf_failover_attach(d);
+	rf_supervision_attach(d);
 	rf_peer_names_attach(d);
 	rf_network_probe_attach(d);
 	rf_vm_rollback_attach(d);
@@ -548,6 +550,7 @@ static void stop_subsystems(struct daemon *d)
 	rf_network_probe_stop();
 	rf_loop_close(d->loop);
 	rf_reports_free();
+	rf_supervision_free();
 	rf_sd_notify_close();
 }
 

@@ -36,6 +36,7 @@
 #include "daemon/watchdog/policy.h"
 #include "daemon/service/systemd_bus.h"
 #include "daemon/stop/sequence.h"
+#include "daemon/health/supervision.h"
 #include "ringfenced.h"
 #include "fencer_respawn.h"
 #include "host_monitor.h"
@@ -511,6 +512,7 @@ int rf_daemon_start(struct daemon *d, const char *config_path, const char *socke
 	read_boot_id(d->boot_id);
 	d->has_units = !strcmp(socket, RF_CTL_PATH) && !access(RF_SYSTEMD_SOCKET, F_OK);
 	if (rf_next_leader_init(d) != 0 || rf_stop_init(d) != 0 || rf_failover_init(d) != 0 ||
+	    rf_supervision_init(d) != 0 ||
 	    rf_metrics_open(d->metrics, d->config.volumes, d->config.areas) != 0 ||
 	    getrandom(&d->incarnation, sizeof(d->incarnation), 0) != 8 ||
 	    getrandom(&salt, sizeof(salt), 0) != 8)

@@ -7,6 +7,7 @@
 #include "daemon/control/status.h"
 #include "daemon/faults/cluster_view.h"
 #include "daemon/faults/faults.h"
+#include "daemon/faults/service_reports.h"
 #include "daemon/health/key_mismatch.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/log/log.h"
@@ -118,6 +119,36 @@ static void describe_worst_fault(struct rf_volume_facts *f, const struct daemon 
 	snprintf(f->trouble, sizeof(f->trouble), "%.*s", (int)sizeof(f->trouble) - 1, a.text);
 }
 
+static void send_service(struct rf_value_writer *w, const struct volume_state *m,
+			 const struct rf_local_service *s)
+{
+	static const struct rf_service_view unknown;
+	const struct rf_service_view *v = rf_service_get_view(m, s)
+						  ?: s->view.state == RF_RUN_STOPPED ? &s->view
+										     : &unknown;
+	struct rf_core_peer leader = {.host = ""};
+	struct rf_service_facts f = {.volume = rf_config_of(m)->name,
+				     .report = &s->report,
+				     .local_state = m->role == RF_ROLE_ACTIVE ? v->state
+						    : s->finding.kind == RF_FINDING_SILENT
+							    ? RF_RUN_UNKNOWN
+							    : s->report.state,
+				     .finding = s->finding.kind,
+				     .state = v->state,
+				     .problem = v->problem,
+				     .wanted = v->wanted,
+				     .serial = v->serial,
+				     .since_unix_ns = v->since_unix_ns,
+				     .host = leader.host,
+				     .user = v->user,
+				     .text = v->text};
+
+	if (v->node && v->node == m->leader)
+		rf_core_peer(rf_node_core(m->area_state->node), v->node, &leader);
+	rf_get_service_verdict(&f.verdict, m, s);
+	rf_status_send_service(w, &f);
+}
+
 static void send_volume(struct rf_value_writer *w, struct daemon *d, uint32_t volume)
 {
 	struct volume_state *m = &d->volume_state[volume];
@@ -135,6 +166,8 @@ static void send_volume(struct rf_value_writer *w, struct daemon *d, uint32_t vo
 		rf_locks_get_counters(m->area_state->locks, &locks);
 	f.locks = locks.shared + locks.exclusive;
 	rf_status_send_volume(w, &f);
+	rf_each_local_service (m, s)
+		send_service(w, m, s);
 }
 
 /* Sends the kind of fence that each joined node uses for a volume. */

@@ -190,6 +190,32 @@ static void serve_service_request(struct rf_control *c, struct client *k,
 	rf_client_send_done(k, code, "%s", text);
 }
 
+static void serve_supervisor(struct rf_control *c, struct client *k,
+			     const struct rf_ctl_request *q, size_t data_bytes)
+{
+	char text[RF_CTL_TEXT_BYTES] = "";
+	struct rf_service_report report = {0};
+	struct rf_service_orders orders;
+	uint32_t code = RF_EXIT_YES;
+	const int v = data_bytes ? rf_client_find_volume(c, k, q) : 0;
+
+	if (v < 0)
+		return;
+	/* The callback rejects the empty report. */
+	if (data_bytes == sizeof(report))
+		memcpy(&report, c->request.data, sizeof(report));
+	if (!c->ops.supervise) {
+		strcpy(text, "ringfenced is waiting for its quorum disks.");
+		code = RF_EXIT_AGAIN;
+	} else if (!data_bytes) {
+		c->ops.end_round(c->ops.ctx);
+	} else if (!(code = c->ops.supervise(c->ops.ctx, (uint32_t)v, &report, &orders,
+					     text))) {
+		rf_client_send_row(k, &orders, sizeof(orders));
+	}
+	rf_client_send_done(k, code, "%s", text);
+}
+
 static void serve_leave(struct rf_control *c, struct client *k)
 {
 	rf_client_send_done(k, c->ops.leave ? c->ops.leave(c->ops.ctx) : RF_EXIT_YES, "%s", "");
@@ -295,8 +321,8 @@ const char *rf_request_validate(const struct rf_ctl_request *q, ssize_t n)
 {
 	bool has_payload = n > (ssize_t)sizeof(*q) &&
 			   n <= (ssize_t)(sizeof(*q) + RF_BLOB_USER_MAX) &&
-			   (q->verb == RF_CTL_SERVICE || rf_verb_modifies_state(q->verb) ||
-			    rf_verb_has_lock_arg(q->verb));
+			   (q->verb == RF_CTL_SERVICE || q->verb == RF_CTL_SUPERVISE ||
+			    rf_verb_modifies_state(q->verb) || rf_verb_has_lock_arg(q->verb));
 
 	if ((n != sizeof(*q) && !has_payload) || q->magic != RF_CTL_MAGIC)
 		return "Invalid request: the packet does not use the ringfence control "
@@ -353,6 +379,9 @@ static void dispatch_request(struct rf_control *c, struct client *k,
 		break;
 	case RF_CTL_SERVICE:
 		serve_service_request(c, k, q, data_bytes);
+		break;
+	case RF_CTL_SUPERVISE:
+		serve_supervisor(c, k, q, data_bytes);
 		break;
 	case RF_CTL_LEAVE:
 		serve_leave(c, k);

@@ -18,7 +18,7 @@
 #include <sys/types.h>
 
 #include "ringfence/annex.h"
-#include "ringfence/control.h"
+#include "ringfence/supervision.h"
 
 /*
  * The fuzz test overrides these connection limits with lower values, so that it can reach them.
@@ -117,6 +117,12 @@ struct rf_control_ops {
 	uint32_t (*request_service)(void *ctx, uint32_t volume, uint64_t epoch,
 				    const struct rf_service_request *request,
 				    char text[RF_CTL_TEXT_BYTES]);
+	/* Answer RF_CTL_SUPERVISE with a report, and without one. Both are NULL if `move` is.
+	 */
+	uint32_t (*supervise)(void *ctx, uint32_t volume,
+			      const struct rf_service_report *report,
+			      struct rf_service_orders *orders, char text[RF_CTL_TEXT_BYTES]);
+	void (*end_round)(void *ctx);
 	/* Answer RF_CTL_LEAVE with an exit code. The callback is optional. */
 	uint32_t (*leave)(void *ctx);
 	/* Answer RF_CTL_STATUS for the whole daemon, RF_CTL_CLUSTER and RF_CTL_METRICS. */

@@ -88,6 +88,7 @@ static bool is_node_silent(const struct rf_node_facts *n)
 #define FACTS_AREAS struct rf_area_facts
 #define FACTS_VOLUMES struct rf_volume_facts
 #define FACTS_FENCES struct rf_fence_facts
+#define FACTS_SERVICES struct rf_service_facts
 #define FACTS_NODES struct rf_node_facts
 #define FACTS_DAMAGE struct rf_damage
 #define FACTS_KEYS struct rf_key_status
@@ -129,6 +130,11 @@ void rf_status_send_volume(struct rf_value_writer *w, const struct rf_volume_fac
 void rf_status_send_fence(struct rf_value_writer *w, const struct rf_fence_facts *fence)
 {
 	send_object(w, RF_STATUS_FENCES, fence);
+}
+
+void rf_status_send_service(struct rf_value_writer *w, const struct rf_service_facts *service)
+{
+	send_object(w, RF_STATUS_SERVICES, service);
 }
 
 void rf_status_send_node(struct rf_value_writer *w, const struct rf_node_facts *node)
@@ -215,6 +221,9 @@ void rf_status_send_verdict_metrics(const struct rf_verdict *v, const char *volu
 	r.metric = RF_METRIC_PROTECTION;
 	r.value = 1;
 	copy_status_text(r.label, sizeof(r.label), rf_protection_name(v->level));
-	copy_status_text(r.label2, sizeof(r.label2), v->cause[0] ? v->cause : "none");
+	copy_status_text(r.label2, sizeof(r.label2),
+			 v->planned && v->level == RF_PROTECTION_DOWN ? "planned-move"
+			 : v->cause[0]                                ? v->cause
+								      : "none");
 	row(client, &r, sizeof(r));
 }

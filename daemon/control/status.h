@@ -9,6 +9,7 @@
 #include "daemon/core/core.h"
 #include "daemon/lib/status/findings.h"
 #include "daemon/lib/status/protection.h"
+#include "daemon/lib/status/service_table.h"
 #include "values.h"
 
 struct rf_daemon_facts {
@@ -61,6 +62,21 @@ struct rf_fence_facts {
 	uint32_t node, kind;
 };
 
+struct rf_service_facts {
+	const char *volume;
+	const struct rf_service_report *report; /* The supervisor's report for this host. */
+	enum rf_run_state local_state;
+	enum rf_run_finding finding;
+	struct rf_verdict verdict;
+	/* The remaining facts are the leader's. They are 0 or "" if it has not reported them.
+	 */
+	enum rf_run_state state;
+	enum rf_run_problem problem;
+	enum rf_wanted wanted;
+	uint64_t serial, since_unix_ns;
+	const char *host, *user, *text;
+};
+
 struct rf_node_facts {
 	const struct rf_super *super;
 	struct rf_core_peer peer;
@@ -78,6 +94,8 @@ void rf_status_send_area(struct rf_value_writer *writer, const struct rf_area_fa
 void rf_status_send_volume(struct rf_value_writer *writer,
 			   const struct rf_volume_facts *volume);
 void rf_status_send_fence(struct rf_value_writer *writer, const struct rf_fence_facts *fence);
+void rf_status_send_service(struct rf_value_writer *writer,
+			    const struct rf_service_facts *service);
 void rf_status_send_node(struct rf_value_writer *writer, const struct rf_node_facts *node);
 void rf_status_send_damage(struct rf_value_writer *writer, const struct rf_damage *damage);
 void rf_status_send_key(struct rf_value_writer *writer, const struct rf_key_status *key);

@@ -9,6 +9,7 @@
 #include "faults.h"
 #include "own_condition.h"
 #include "reports.h"
+#include "service_reports.h"
 
 static bool is_heartbeat_current(const struct area_state *p, uint64_t at_ns)
 {
@@ -156,29 +157,103 @@ static void view_node(struct rf_verdict_node *n, const struct area_state *p, uin
 		add_core_obstacle(&n->condition, p, node, number);
 }
 
-void rf_get_volume_verdict(struct rf_verdict *verdict, const struct volume_state *m)
+static void get_verdict_input(struct rf_verdict_input *in, const struct volume_state *m)
 {
 	const struct area_state *p = m->area_state;
-	struct rf_verdict_input in = {
-		.nodes = p->area.super.id.nodes,
-		.self = p->daemon->config.node,
-		.number = m->number,
-		.volume = p->daemon->config.volume[m - p->daemon->volume_state].name,
-		.needs_majority = p->area.super.quorum == RF_QUORUM_MAJORITY};
 	struct rf_core_volume v;
 
 	rf_volume_core_view(m, &v);
-	in.is_pool = rf_is_pool(p);
-	in.leader = in.is_pool ? in.self : v.has_leader ? v.owner : 0;
-	in.previous_leader = in.leader || v.suspected || m->leaderless_reason ? 0 : v.owner;
-	in.luns[RF_LUN_DATA] = p->daemon->config.volume[m - p->daemon->volume_state].devices;
-	in.luns[RF_LUN_QUORUM] = p->area.super.disk_count;
-	in.is_storage_late = p->is_heartbeat_late;
-	for (uint32_t node = 1; node <= in.nodes; node++) {
-		view_node(&in.node[node], p, node, in.is_pool ? 0 : m->number);
-		in.node[node].cost = v.cost[node];
+	*in = (struct rf_verdict_input){.nodes = p->area.super.id.nodes,
+					.self = p->daemon->config.node,
+					.number = m->number,
+					.volume = rf_config_of(m)->name,
+					.is_pool = rf_is_pool(p),
+					.luns = {[RF_LUN_DATA] = rf_config_of(m)->devices,
+						 [RF_LUN_QUORUM] = p->area.super.disk_count},
+					.is_storage_late = p->is_heartbeat_late,
+					.needs_majority =
+						p->area.super.quorum == RF_QUORUM_MAJORITY};
+	in->leader = in->is_pool ? in->self : v.has_leader ? v.owner : 0;
+	in->previous_leader = in->leader || v.suspected || m->leaderless_reason ? 0 : v.owner;
+	for (uint32_t node = 1; node <= in->nodes; node++) {
+		view_node(&in->node[node], p, node, in->is_pool ? 0 : m->number);
+		in->node[node].cost = v.cost[node];
 	}
-	rf_verdict_decide(verdict, &in);
+}
+
+static struct rf_verdict_finding view_finding(const struct volume_state *m,
+					      const struct rf_local_service *s, uint32_t node)
+{
+	return s ? (struct rf_verdict_finding){s->report.name,
+					       rf_service_get_finding(m, s, node)}
+		 : (struct rf_verdict_finding){0};
+}
+
+static void judge_service(struct rf_verdict *verdict, struct rf_verdict_input *in,
+			  const struct volume_state *m, const struct rf_local_service *s)
+{
+	struct rf_verdict_node *leader = &in->node[in->leader];
+	const struct rf_condition reported = leader->condition;
+
+	in->service = s->report.name;
+	in->view =
+		reported.is_active && !leader->lacks_report ? rf_service_get_view(m, s) : NULL;
+	in->is_stop_wanted = s->view.state == RF_RUN_STOPPED;
+	for (uint32_t node = 1; node <= in->nodes; node++) {
+		in->node[node].worst = view_finding(m, rf_service_find_worst(m, node), node);
+		in->node[node].own = view_finding(m, s, node);
+	}
+	/* This fault concerns any service of the volume, but the view concerns this one. */
+	if (in->view && !strcmp(reported.fault, rf_fault_types[RF_FAULT_SERVICE_CHECK].cause)) {
+		*leader->condition.fault = 0;
+		leader->condition.is_fault_severe = false;
+	}
+	rf_verdict_decide(verdict, in);
+	leader->condition = reported;
+}
+
+void rf_get_service_verdict(struct rf_verdict *verdict, const struct volume_state *m,
+			    const struct rf_local_service *s)
+{
+	struct rf_verdict_input in;
+
+	get_verdict_input(&in, m);
+	judge_service(verdict, &in, m, s);
+}
+
+static unsigned get_verdict_severity(const struct rf_verdict *v)
+{
+	static const unsigned of_state[] = {[RF_STATE_STOPPED] = 1,
+					    [RF_STATE_UP] = 2,
+					    [RF_STATE_MOVING] = 3,
+					    [RF_STATE_UNKNOWN] = 4,
+					    [RF_STATE_DOWN] = 5};
+
+	return 8 * v->level + of_state[v->state];
+}
+
+void rf_get_volume_verdict(struct rf_verdict *verdict, const struct volume_state *m)
+{
+	struct rf_verdict_input in;
+	struct rf_verdict v;
+
+	get_verdict_input(&in, m);
+	if (!m->first_service)
+		rf_verdict_decide(verdict, &in);
+	rf_each_local_service (m, s) {
+		judge_service(&v, &in, m, s);
+		if (s == m->first_service ||
+		    get_verdict_severity(&v) > get_verdict_severity(verdict))
+			*verdict = v;
+	}
+}
+
+bool rf_volume_has_successor(const struct volume_state *m)
+{
+	struct rf_verdict_input in;
+
+	get_verdict_input(&in, m);
+	return rf_verdict_has_successor(&in);
 }
 
 void rf_get_node_problem(char name[RF_WIRE_FAULT_BYTES], const struct area_state *p,

@@ -7,7 +7,12 @@
 
 struct area_state;
 
+/* The verdict on a volume with services is the worst verdict on any of them. */
 void rf_get_volume_verdict(struct rf_verdict *verdict, const struct volume_state *volume);
+void rf_get_service_verdict(struct rf_verdict *verdict, const struct volume_state *volume,
+			    const struct rf_local_service *service);
+/* Return true if another node would take over the volume if its leader hung. */
+bool rf_volume_has_successor(const struct volume_state *volume);
 /*
  * Store the name of an obstacle or a fault that a node has on a volume of the area, or "" if it
  * has none. An obstacle that is intended, such as priority = 0, does not count.

@@ -6,8 +6,7 @@
 void rf_condition_encode(struct rf_wire_condition *out, struct rf_wire_services *services,
 			 const struct rf_condition *in)
 {
-	*services = (struct rf_wire_services){put16(in->services.names),
-					      put16(in->services.definitions), in->failed_node,
+	*services = (struct rf_wire_services){put16(in->services.names), 0, in->failed_node,
 					      (uint8_t)in->failed_obstacle};
 	*out = (struct rf_wire_condition){
 		.obstacle = (uint8_t)in->obstacle,
@@ -15,7 +14,8 @@ void rf_condition_encode(struct rf_wire_condition *out, struct rf_wire_services 
 			 (in->is_active ? RF_WIRE_ACTIVE : 0) |
 			 (in->is_service_down ? RF_WIRE_SERVICE_DOWN : 0) |
 			 (in->is_stopping ? RF_WIRE_STOPPING : 0) |
-			 (in->is_starting ? RF_WIRE_STARTING : 0) | in->services.filesystems,
+			 (in->is_starting ? RF_WIRE_STARTING : 0) |
+			 (in->is_move_planned ? RF_WIRE_PLANNED : 0) | in->services.filesystems,
 		.fence = in->fence,
 		.services = in->services.count,
 		.join_left_s = put16(in->join_left_s),
@@ -44,8 +44,8 @@ void rf_condition_decode(struct rf_condition *out, const struct rf_wire_conditio
 		.fence = in->fence <= RF_FENCED_LAST ? in->fence : RF_FENCED_UNKNOWN,
 		.is_stopping = in->flags & RF_WIRE_STOPPING,
 		.is_starting = in->flags & RF_WIRE_STARTING,
+		.is_move_planned = in->flags & RF_WIRE_PLANNED,
 		.services = {in->services, rf_get16(services->names),
-			     rf_get16(services->definitions),
 			     in->flags & (RF_WIRE_USES_EXT4 | RF_WIRE_USES_XFS)},
 		.failed_node =
 			services->failed_node <= RF_NODES_MAX ? services->failed_node : 0,

@@ -12,6 +12,7 @@ struct rf_condition {
 	enum rf_obstacle obstacle;
 	char fault[RF_WIRE_FAULT_BYTES];
 	bool is_fault_severe, is_active, is_service_down, is_stopping, is_starting;
+	bool is_move_planned;
 	uint8_t fence;
 	struct rf_service_set services;
 	uint8_t failed_node;

@@ -16,6 +16,7 @@
 #include "disk_faults.h"
 #include "leaderless.h"
 #include "path_monitor.h"
+#include "service_reports.h"
 #include "takeover.h"
 
 #define REPORT_DELAY_MIN_MS 2000u
@@ -473,12 +474,25 @@ static const char *get_stored_message(const struct area_state *p, enum rf_fault 
 
 static bool is_rehearsal_failing(const struct volume_state *m)
 {
-	return m->takeover.rehearsal;
+	return m->takeover.rehearsal || rf_service_find_fault(m, true);
 }
 
 static void describe_rehearsal(struct rf_fault_report *r, const struct volume_state *m)
 {
-	strcpy(r->text, m->takeover.error.text);
+	if (m->takeover.rehearsal)
+		strcpy(r->text, m->takeover.error.text);
+	else
+		rf_service_describe_fault(r->text, sizeof(r->text), m, true);
+}
+
+static bool is_service_at_risk(const struct volume_state *m)
+{
+	return rf_service_find_fault(m, false);
+}
+
+static void describe_service_risk(struct rf_fault_report *r, const struct volume_state *m)
+{
+	rf_service_describe_fault(r->text, sizeof(r->text), m, false);
 }
 
 static bool has_broken_hook(const struct volume_state *m)
@@ -569,6 +583,7 @@ static const struct fault_detector {
 	[RF_FAULT_ARRAY_LOSES_KEYS] = {NULL, has_unaccepted_key_loss, describe_data_device},
 	[RF_FAULT_ARRAY_UNTESTED] = {NULL, has_unaccepted_untested_array, describe_data_device},
 	[RF_FAULT_REHEARSAL] = {NULL, is_rehearsal_failing, describe_rehearsal},
+	[RF_FAULT_SERVICE_AT_RISK] = {NULL, is_service_at_risk, describe_service_risk},
 	[RF_FAULT_BROKEN_HOOK] = {NULL, has_broken_hook, describe_broken_hook},
 };
 

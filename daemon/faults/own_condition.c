@@ -6,9 +6,17 @@
 #include "daemon/node/daemon.h"
 #include "faults.h"
 #include "own_condition.h"
+#include "service_reports.h"
 
-/* The hook 40-services waits two seconds for a stop, which this many monitor rounds exceed. */
-#define STOPPING_ROUNDS 3u
+/* Return the obstacle that the findings of the services cause for a standby. */
+static enum rf_obstacle find_service_obstacle(const struct volume_state *m)
+{
+	const struct rf_local_service *s =
+		rf_service_find_worst(m, m->area_state->daemon->config.node);
+
+	return s && m->role != RF_ROLE_ACTIVE ? rf_finding_get_obstacle(s->finding.kind)
+					      : RF_OBSTACLE_NONE;
+}
 
 static enum rf_obstacle find_area_obstacle(const struct area_state *p,
 					   const struct rf_core_self *self)
@@ -50,8 +58,8 @@ static enum rf_obstacle find_volume_obstacle(const struct volume_state *m,
 		return RF_OBSTACLE_PRIORITY;
 	if (m->takeover.rehearsal && m->role != RF_ROLE_ACTIVE)
 		return m->takeover.rehearsal;
-	if (m->takeover.stopping_rounds >= STOPPING_ROUNDS)
-		return RF_OBSTACLE_STILL_STOPPING;
+	if (rf_obstacles[find_service_obstacle(m)].effect > RF_EFFECT_LAST_RESORT)
+		return find_service_obstacle(m);
 	if (rf_unsafe_is_refused(m) && m->role != RF_ROLE_ACTIVE)
 		return RF_OBSTACLE_UNSAFE_FENCE;
 	rf_volume_core_view(m, &v);
@@ -74,9 +82,10 @@ static enum rf_obstacle find_remaining_obstacle(const struct volume_state *m)
 					       health->health_handovers
 			       ? RF_OBSTACLE_HANDOVER_LIMIT
 			       : RF_OBSTACLE_NONE;
-	if (m->services.count && m->takeover.valid_until_ns < rf_loop_clock_ns())
+	if (m->services.count && m->takeover.valid_until_ns &&
+	    m->takeover.valid_until_ns < rf_loop_clock_ns())
 		return RF_OBSTACLE_UNREHEARSED;
-	return rf_core_own_obstacle(core, m->number) ?: m->takeover.failure;
+	return rf_core_own_obstacle(core, m->number) ?: m->takeover.failure ?: find_service_obstacle(m);
 }
 
 static bool is_group_blocked(const struct volume_state *m, const struct rf_core_self *self)
@@ -163,6 +172,8 @@ void rf_get_own_condition(struct rf_condition *c, const struct area_state *p, ui
 	c->is_starting = m->is_service_down && m->is_service_starting;
 	c->is_stopping = (v.role == RF_ROLE_CLOSING && v.handed_to) ||
 			 (m->is_service_down && m->is_moving);
+	c->is_move_planned = m->planned_move.epoch && v.epoch <= m->planned_move.epoch + 1 &&
+			     (m->is_stopping || now_ns < m->planned_move.until_ns);
 	failover = v.role == RF_ROLE_ACTIVE ? &m->last_failover : &m->given_up;
 	if (failover->epoch == v.epoch && failover->obstacle) {
 		c->failed_node = failover->node;

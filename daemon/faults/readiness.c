@@ -16,8 +16,7 @@ enum rf_obstacle rf_readiness_find_obstacle(const struct rf_condition *c,
 		return c->obstacle;
 	if (c->services.count < expected->count)
 		return RF_OBSTACLE_NO_SERVICE;
-	if (c->services.definitions && expected->definitions &&
-	    c->services.definitions != expected->definitions)
+	if (c->services.names && expected->names && c->services.names != expected->names)
 		return RF_OBSTACLE_OTHER_SERVICE;
 	if (has_fault(c, RF_FAULT_SERVICE_CHECK))
 		return RF_OBSTACLE_SERVICE_FAILED;
@@ -110,4 +109,8 @@ void rf_readiness_update(struct volume_state *m, const struct rf_condition *cons
 							    .obstacle = {m->number, n, code}});
 	}
 	follow_leader(m, &v);
+	/* A requested move ends when the next leader runs the services. */
+	if (v.epoch > m->planned_move.epoch && v.has_leader && report[v.owner] &&
+	    report[v.owner]->is_active && !report[v.owner]->is_service_down)
+		m->planned_move.epoch = 0;
 }

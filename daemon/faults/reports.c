@@ -13,11 +13,10 @@
 #include "readiness.h"
 #include "reports.h"
 #include "ringfence/claim.h"
+#include "service_reports.h"
 
 #define CHANGE_POLL_NS (250 * RF_MS_NS)
-/* An unchanged report is repeated after this time, or after two heartbeat intervals. */
-#define REPEAT_MIN_MS 2000u
-#define REPEATS_UNTIL_STALE 4u
+#define SERVICE_OFFSET (offsetof(struct rf_wire_report, volume) + rf_report_details_bytes(0))
 
 struct stored_report {
 	struct rf_wire_condition condition;
@@ -28,6 +27,7 @@ struct stored_report {
 
 static struct {
 	struct rf_timer timer;
+	uint64_t slack_ns;
 	rf_report_send_fn send;
 	struct area_reports {
 		struct stored_report *report; /* One element for each node and volume. */
@@ -48,16 +48,6 @@ static struct stored_report *find_stored_report(const struct area_state *p, uint
 	return &reports.area[p->index].report[(node - 1) * rf_reports_count(p) + number];
 }
 
-static uint64_t get_repeat_ns(const struct area_state *p)
-{
-	return MAX(REPEAT_MIN_MS, 2 * p->area.super.timing.heartbeat_ms) * RF_MS_NS;
-}
-
-static bool is_report_time_current(const struct area_state *p, uint64_t at_ns)
-{
-	return at_ns && rf_loop_clock_ns() - at_ns < REPEATS_UNTIL_STALE * get_repeat_ns(p);
-}
-
 static uint32_t get_host_sum(const struct area_state *p, uint32_t node)
 {
 	struct rf_core_peer peer;
@@ -76,8 +66,8 @@ static void send_report_if_due(struct area_state *p, uint32_t first, uint64_t no
 		.first = put16((uint16_t)first),
 		.host_sum = put32(get_host_sum(p, p->daemon->config.node)),
 	};
-	bool is_due =
-		reports.area[p->index].has_new_peer || now_ns - sent->at_ns >= get_repeat_ns(p);
+	bool is_due = reports.area[p->index].has_new_peer ||
+		      now_ns - sent->at_ns >= rf_report_repeat_ns(p);
 	const size_t bytes =
 		offsetof(struct rf_wire_report, volume) + r.count * sizeof(r.volume[0]);
 	uint64_t area_faults = rf_faults_detect_area(p);
@@ -97,6 +87,7 @@ static void send_report_if_due(struct area_state *p, uint32_t first, uint64_t no
 	}
 	if (!is_due)
 		return;
+	strcpy(reports.area[p->index].interface[p->daemon->config.node], details.interface);
 	for (uint32_t i = 0; i < r.count; i++) {
 		sent[i].at_ns = now_ns;
 		sent[i].incarnation = p->incarnation;
@@ -104,6 +95,25 @@ static void send_report_if_due(struct area_state *p, uint32_t first, uint64_t no
 	reports.area[p->index].compared_ns = 0;
 	memcpy(mempcpy(message, &r, bytes), &details, rf_report_details_bytes(r.count));
 	reports.send(p, message, bytes + rf_report_details_bytes(r.count));
+}
+
+static void send_service_reports(struct volume_state *m, uint64_t now_ns)
+{
+	struct area_state *p = m->area_state;
+	const uint32_t self = p->daemon->config.node;
+	const struct rf_wire_report header = {.kind = RF_WIRE_REPORT,
+					      .host_sum = put32(get_host_sum(p, self))};
+	uint8_t message[RF_MESSAGE_BYTES],
+		*end = mempcpy(message, &header, offsetof(struct rf_wire_report, volume));
+
+	end = mempcpy(end, reports.area[p->index].interface[self], rf_report_details_bytes(0));
+	rf_each_local_service (m, s) {
+		if (reports.area[p->index].has_new_peer)
+			s->sent_ns = 0;
+		if (rf_service_report_encode((void *)end, m, s, now_ns))
+			reports.send(p, message,
+				     (size_t)(end - message) + sizeof(struct rf_wire_service));
+	}
 }
 
 static void compare_reports(struct area_state *p, uint32_t number)
@@ -131,17 +141,37 @@ static void on_report_timer(struct rf_timer *t, uint64_t now_ns)
 		for (uint32_t first = 0; first < rf_reports_count(p);
 		     first += RF_WIRE_REPORT_VOLUMES)
 			send_report_if_due(p, first, now_ns);
+		for (struct volume_state *m = d->volume_state;
+		     m < d->volume_state + d->config.volumes; m++)
+			if (m->area_state == p && m->first_service)
+				send_service_reports(m, now_ns);
 		a->has_new_peer = false;
 		/*
 		 * Without a change, the comparison only has to notice that a report is stale.
 		 */
-		if (!a->compared_ns || now_ns - a->compared_ns >= get_repeat_ns(p)) {
+		if (!a->compared_ns || now_ns - a->compared_ns >= rf_report_repeat_ns(p)) {
 			a->compared_ns = now_ns;
 			for (uint32_t number = 0; number < rf_reports_count(p); number++)
 				compare_reports(p, number);
 		}
 	}
+	t->slack_ns = reports.slack_ns;
 	rf_loop_set_timer(d->loop, t, now_ns + CHANGE_POLL_NS);
+}
+
+void rf_reports_send_soon(void)
+{
+	const struct daemon *d = reports.timer.owner;
+
+	reports.timer.slack_ns = 0;
+	if (d)
+		rf_loop_set_timer(d->loop, &reports.timer, rf_loop_clock_ns());
+}
+
+void rf_reports_send_service_soon(struct rf_local_service *s)
+{
+	s->sent_ns = 0;
+	rf_reports_send_soon();
 }
 
 /*
@@ -192,7 +222,7 @@ bool rf_reports_receive(struct area_state *p, const struct rf_datagram_info *fro
 		 * A replay from an earlier run must not displace the report of the current run.
 		 */
 		if (old->incarnation != new.incarnation &&
-		    is_report_time_current(p, old->at_ns) &&
+		    rf_report_is_current(p, old->at_ns) &&
 		    is_from_current_run(p, from->from, old) &&
 		    !is_from_current_run(p, from->from, &new))
 			continue;
@@ -208,6 +238,9 @@ bool rf_reports_receive(struct area_state *p, const struct rf_datagram_info *fro
 		if (has_new_obstacle)
 			compare_reports(p, rf_get16(r->first) + i);
 	}
+	if (!r->count && from->len >= SERVICE_OFFSET + sizeof(struct rf_wire_service))
+		rf_service_report_store(p, from->from,
+					(const void *)(message + SERVICE_OFFSET));
 	if (!rf_get16(r->first) && rf_get32(r->host_sum) != get_host_sum(p, from->from))
 		rf_area_dispatch(
 			p, &(struct rf_event){.kind = RF_EV_RENAME, .rename.node = from->from});
@@ -219,7 +252,7 @@ bool rf_reports_get(struct rf_condition *c, const struct area_state *p, uint32_t
 {
 	const struct stored_report *r = find_stored_report(p, node, number);
 
-	if (!is_report_time_current(p, r->at_ns) || !is_from_current_run(p, node, r))
+	if (!rf_report_is_current(p, r->at_ns) || !is_from_current_run(p, node, r))
 		return false;
 	rf_condition_decode(c, &r->condition, &r->services);
 	return true;
@@ -253,8 +286,9 @@ void rf_reports_attach(struct daemon *d, rf_report_send_fn send)
 			MIN(heartbeat_ms, d->area_state[i]->area.super.timing.heartbeat_ms);
 	reports.send = send;
 	/* The slack lets the timer share the wakeups of the heartbeat. */
+	reports.slack_ns = heartbeat_ms * RF_MS_NS;
 	reports.timer = (struct rf_timer){
-		.fire = on_report_timer, .owner = d, .slack_ns = heartbeat_ms * RF_MS_NS};
+		.fire = on_report_timer, .owner = d, .slack_ns = reports.slack_ns};
 	rf_loop_set_timer(d->loop, &reports.timer, rf_loop_clock_ns());
 }
 

@@ -19,6 +19,9 @@ int rf_reports_create(const struct daemon *daemon);
 /* Start to send this node's reports through `send`. */
 void rf_reports_attach(struct daemon *daemon, rf_report_send_fn send);
 void rf_reports_free(void);
+/* Send the changed conditions without waiting for the next poll, and also one service. */
+void rf_reports_send_soon(void);
+void rf_reports_send_service_soon(struct rf_local_service *service);
 
 /* Store an authenticated report. Return false if it is malformed. */
 bool rf_reports_receive(struct area_state *area_state, const struct rf_datagram_info *from,

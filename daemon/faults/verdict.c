@@ -11,6 +11,8 @@
 
 #include "daemon/lib/format/fence_verdict.h"
 #include "daemon/lib/status/fault_table.h"
+#include "daemon/lib/status/service_table.h"
+#include "service_reports.h"
 #include "verdict.h"
 
 #define for_each_node(in, n)                                                                  \
@@ -43,12 +45,25 @@ static bool stops_leader(enum rf_obstacle o)
 	return rf_obstacles[o].effect == RF_EFFECT_STOPS_LEADER;
 }
 
+static bool report_finding(struct rf_verdict *v, const char *cause,
+			   const struct rf_verdict_node *n, const struct rf_verdict_finding *f)
+{
+	snprintf(v->cause, sizeof(v->cause), "%s", cause);
+	rf_describe_finding(v->text, sizeof(v->text),
+			    &(struct rf_service_subject){f->service, "", n->host},
+			    f->finding->kind, f->finding->text);
+	return true;
+}
+
 static bool report_obstacle(struct rf_verdict *v, const struct rf_verdict_node *n,
 			    enum rf_obstacle obstacle)
 {
 	const struct rf_obstacle_type *o = &rf_obstacles[obstacle];
 	const char *interface = is_link_obstacle(obstacle) ? n->condition.interface : "";
 
+	if (n->worst.finding && obstacle &&
+	    obstacle == rf_finding_get_obstacle(n->worst.finding->kind))
+		return report_finding(v, o->cause, n, &n->worst);
 	if (obstacle == RF_OBSTACLE_JOINING && n->condition.join_left_s)
 		return set_verdict_reason(v, o->cause, "%s %s. This step takes up to %u s.",
 					  n->host, o->text, n->condition.join_left_s);
@@ -183,6 +198,16 @@ static bool has_any_service(const struct rf_verdict_input *in)
 	return false;
 }
 
+static bool report_service_problem(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	snprintf(v->cause, sizeof(v->cause), "%s", rf_problem_types[in->view->problem].cause);
+	rf_describe_problem(v->text, sizeof(v->text),
+			    &(struct rf_service_subject){in->service, in->volume,
+							 in->node[in->leader].host},
+			    in->view->problem, in->view->text);
+	return true;
+}
+
 static bool check_leader_serves(struct rf_verdict *v, const struct rf_verdict_input *in)
 {
 	const struct rf_verdict_node *leader = &in->node[in->leader];
@@ -196,15 +221,19 @@ static bool check_leader_serves(struct rf_verdict *v, const struct rf_verdict_in
 		return report_no_leader(v, in);
 	if (stops_leader(c->obstacle) || c->obstacle == RF_OBSTACLE_SERVICE_LINK)
 		return report_obstacle(v, leader, c->obstacle);
+	if (in->view)
+		return rf_service_has_failed(in->view) && report_service_problem(v, in);
 	if (has_node_fault(leader, RF_FAULT_SERVICE_CHECK))
 		return report_node_fault(v, leader);
-	if (c->is_active && !c->services.count && has_any_service(in))
+	if (c->is_active &&
+	    (c->services.count ? c->services.count < in->node[in->self].condition.services.count
+			       : has_any_service(in)))
 		return report_obstacle(v, leader, RF_OBSTACLE_NO_SERVICE);
 	return c->is_active && c->is_service_down && !c->is_starting && !c->is_stopping &&
 	       set_verdict_reason(v, "service-down",
-				  "a service on %s is stopped. Run `systemctl start "
-				  "ringfence-leader@%s.target` on that host.",
-				  leader->host, in->volume);
+				  "a service on %s does not run. `ringfence status` on that "
+				  "host names it.",
+				  leader->host);
 }
 
 static bool check_leader_settled(struct rf_verdict *v, const struct rf_verdict_input *in)
@@ -216,6 +245,12 @@ static bool check_leader_settled(struct rf_verdict *v, const struct rf_verdict_i
 		return set_verdict_reason(
 			v, "leader-change", "%s is still %s the volume.", leader->host,
 			c->is_stopping ? "releasing" : "taking over or releasing");
+	if (in->view && !c->is_stopping)
+		return !rf_service_is_settled(in->view) && !in->view->is_planned &&
+		       set_verdict_reason(v, "service-down", "%s is %s on %s.%s%s", in->service,
+					  rf_run_state_types[in->view->state].name,
+					  leader->host, *in->view->text ? " " : "",
+					  in->view->text);
 	return c->is_service_down &&
 	       set_verdict_reason(v, "service-down", "the services are %s on %s.",
 				  c->is_stopping ? "stopping" : "starting", leader->host);
@@ -322,6 +357,30 @@ static bool check_other_nodes(struct rf_verdict *v, const struct rf_verdict_inpu
 	return false;
 }
 
+/* Report the first node whose finding for the judged service is in the set of bits `kinds`. */
+static bool check_findings(struct rf_verdict *v, const struct rf_verdict_input *in,
+			   uint32_t kinds)
+{
+	for_each_node (in, n)
+		if (n->own.finding && kinds >> n->own.finding->kind & 1)
+			return report_finding(v, rf_fault_types[RF_FAULT_SERVICE_AT_RISK].cause,
+					      n, &n->own);
+	return false;
+}
+
+static bool check_service_reachable(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	return check_findings(v, in, 1u << RF_FINDING_PROBE);
+}
+
+/* The standby has none of these findings, or it would have an obstacle. */
+static bool check_service_configuration(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	return check_findings(v, in,
+			      1u << RF_FINDING_BAD_FILE | 1u << RF_FINDING_CONFIG_TEST |
+				      1u << RF_FINDING_SILENT);
+}
+
 /* Every host of a pool writes, so one unsafe host endangers the data of all others. */
 static bool check_pool_fences(struct rf_verdict *v, const struct rf_verdict_input *in)
 {
@@ -372,7 +431,8 @@ static size_t get_fault_rank(const struct rf_verdict_node *n)
 /* Return true if the node's only faults do not affect the takeover by the named standby. */
 static bool has_remark(const struct rf_verdict_node *n)
 {
-	return has_node_fault(n, RF_FAULT_REHEARSAL) || has_node_fault(n, RF_FAULT_BROKEN_HOOK);
+	return has_node_fault(n, RF_FAULT_SERVICE_AT_RISK) ||
+	       has_node_fault(n, RF_FAULT_REHEARSAL) || has_node_fault(n, RF_FAULT_BROKEN_HOOK);
 }
 
 static bool check_node_faults(struct rf_verdict *v, const struct rf_verdict_input *in)
@@ -478,6 +538,8 @@ static const struct rf_verdict_node *find_serving_node(const struct rf_verdict_i
 {
 	const struct rf_service_set *own = &in->node[in->self].condition.services;
 
+	if (in->view && !stops_leader(in->node[in->leader].condition.obstacle))
+		return &in->node[in->leader];
 	for_each_node (in, n) {
 		const struct rf_condition *c = &n->condition;
 		const bool is_leader = n == &in->node[in->leader];
@@ -536,6 +598,33 @@ static void describe_failover(struct rf_verdict *v, const struct rf_verdict_inpu
 			 causes[c->failed_obstacle] ?: "had a fault");
 }
 
+/* Distinguish what somebody has asked for from a failure. */
+static void explain_wanted_state(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	for_each_node (in, n)
+		if (v->state == RF_STATE_MOVING && n->condition.is_move_planned)
+			v->planned = "moving";
+	if (v->state == RF_STATE_UP && in->view && in->view->is_planned) {
+		v->state = RF_STATE_MOVING;
+		v->planned = rf_run_state_types[in->view->state].name;
+	} else if (in->view ? in->view->state == RF_RUN_STOPPED : in->is_stop_wanted) {
+		v->state = RF_STATE_STOPPED;
+	}
+	if (v->state != RF_STATE_UP)
+		*v->runs_on = 0;
+}
+
+bool rf_verdict_has_successor(const struct rf_verdict_input *in)
+{
+	struct rf_verdict unused;
+
+	for_each_node (in, n)
+		if (n != &in->node[in->leader] && n->is_known &&
+		    rf_obstacles[n->condition.obstacle].effect <= RF_EFFECT_LAST_RESORT)
+			return !check_survivor_quorum(&unused, in);
+	return false;
+}
+
 void rf_verdict_decide(struct rf_verdict *v, const struct rf_verdict_input *in)
 {
 	static const struct {
@@ -552,6 +641,8 @@ void rf_verdict_decide(struct rf_verdict *v, const struct rf_verdict_input *in)
 		{check_pool_fences, RF_PROTECTION_NONE, RF_STATE_UP},
 		{check_standby_exists, RF_PROTECTION_NONE, RF_STATE_UP},
 		{check_survivor_quorum, RF_PROTECTION_NONE, RF_STATE_UP},
+		{check_service_reachable, RF_PROTECTION_NONE, RF_STATE_UP},
+		{check_service_configuration, RF_PROTECTION_DEGRADED, RF_STATE_UP},
 		{check_other_nodes, RF_PROTECTION_DEGRADED, RF_STATE_UP},
 		{check_paused_hosts, RF_PROTECTION_DEGRADED, RF_STATE_UP},
 		{check_node_faults, RF_PROTECTION_DEGRADED, RF_STATE_UP},
@@ -571,6 +662,7 @@ void rf_verdict_decide(struct rf_verdict *v, const struct rf_verdict_input *in)
 		v->state = is_led_nowhere(in) ? RF_STATE_DOWN : RF_STATE_UNKNOWN;
 	else if (v->state == RF_STATE_UP)
 		strcpy(v->runs_on, serving->host);
+	explain_wanted_state(v, in);
 	describe_failover(v, in);
 	if (v->level >= RF_PROTECTION_NONE)
 		v->standby = 0;

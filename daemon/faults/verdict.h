@@ -21,12 +21,26 @@ struct rf_verdict_node {
 	bool is_cut_off;
 	/* The node has no current report, so `condition` shows only its health flags. */
 	bool lacks_report;
+	/* The node's worst finding for any service of the volume, and for the judged service.
+	 */
+	struct rf_verdict_finding {
+		const char *service;
+		const struct rf_service_finding *finding; /* NULL = none. */
+	} worst, own;
 };
 
 struct rf_verdict_input {
 	uint32_t nodes, self;
 	uint32_t number; /* The number and the name of the volume. */
 	const char *volume;
+	/*
+	 * The judged service, or NULL for a volume without services. `view` is NULL if the
+	 * leader has not reported it, as in release 0.4.0. The flags of its condition apply
+	 * then.
+	 */
+	const char *service;
+	const struct rf_service_view *view;
+	bool is_stop_wanted; /* The last leader has reported a stop on purpose. */
 	/* In a pool, `leader` is the local node, and a standby is a host that can evict it. */
 	bool is_pool;
 	uint32_t leader; /* Node ID of the leader; 0 = none. */
@@ -39,5 +53,8 @@ struct rf_verdict_input {
 };
 
 void rf_verdict_decide(struct rf_verdict *verdict, const struct rf_verdict_input *input);
+
+/* Returns true if another node would take over if the leader hung. */
+bool rf_verdict_has_successor(const struct rf_verdict_input *input);
 
 #endif

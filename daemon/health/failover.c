@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "daemon/faults/reports.h"
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/format/timing.h"
 #include "check_results.h"
@@ -13,11 +13,9 @@
 #include "daemon/hooks/client.h"
 #include "daemon/hooks/dispatch.h"
 #include "daemon/lib/log/log.h"
-#include "daemon/service/service_definition.h"
 #include "daemon/metrics/counters.h"
 #include "daemon/node/daemon.h"
 #include "failover.h"
-#include "ringfence/wire.h"
 #include "takeover_record.h"
 
 /*
@@ -26,21 +24,16 @@
  */
 #define RELOAD_NS 1000000000ull
 /*
- * A failed check waits at most this long for the service monitor to rule out an orderly stop.
+ * A failed check waits at most this long for the target watch to rule out an orderly stop.
  */
 #define CONFIRMATION_NS 10000000000ull
-/* A unit must be down in this many consecutive rounds, because one query is not atomic. */
-#define UNIT_FAILURE_ROUNDS 2u
-/*
- * The monitor tries to restore an address for this many rounds before the service has failed.
- */
-#define ADDRESS_RESTORE_ROUNDS 8u
-#define FOUND(finding) (1u << RF_MONITOR_##finding)
+/* A requested move raises an alarm if no service runs this long after the release. */
+#define PLANNED_MOVE_NS (300000 * RF_MS_NS)
 
 /* The gateway check has fixed settings, so it does not depend on the [health] section. */
 static const struct rf_hooks_config gateway_policy = {
-	.health_interval_ms = RF_MONITOR_INTERVAL_MS,
-	.health_timeout_ms = RF_MONITOR_TIMEOUT_MS,
+	.health_interval_ms = RF_SUPERVISE_INTERVAL_MS,
+	.health_timeout_ms = 2000,
 	.health_failures = 1,
 };
 
@@ -62,27 +55,9 @@ struct leader_health {
 	struct health_check command;
 	uint64_t start_ns;
 	bool has_command_passed;
-	/*
-	 * In this leadership, ringfence-leader@.target was active, and all services have run.
-	 */
-	bool was_target_active, have_units_run;
+	/* In this leadership, ringfence-leader@.target was active, and was then stopped. */
+	bool was_target_active, is_target_stopped;
 	bool had_services; /* This host had a service of the volume during this leadership. */
-	/* All units of the volume, or those of one service, were stopped on purpose. */
-	bool is_volume_stopped, is_service_stopped;
-	/*
-	 * Numbers of consecutive rounds with a unit that is down, and that calls for a
-	 * failover.
-	 */
-	uint32_t down_rounds, failed_rounds;
-	/* Number of consecutive rounds with a missing address. */
-	uint32_t address_rounds;
-};
-
-/* Collects the findings for one volume during a round of the service monitor. */
-struct volume_findings {
-	uint32_t found;
-	struct rf_service_set services;
-	char unit_text[RF_CTL_TEXT_BYTES], gateway_text[RF_CTL_TEXT_BYTES];
 };
 
 struct rf_failover {
@@ -90,24 +65,23 @@ struct rf_failover {
 	/* Fires after a step in which the core has changed a verdict. */
 	struct rf_timer verdict_timer;
 	uint64_t last_check_ns;
-	/* Time of the service monitor's last complete round, or 0 if there is no monitor. */
+	/* Time of the last complete round of the target watch, or 0 if it does not run. */
 	uint64_t round_ns;
 	struct health_check host, gateway;
-	/* The current and the last complete round have found an interface without a link. */
-	bool found_no_link, lacks_link;
 	struct {
 		struct leader_health leader;
-		struct volume_findings findings;
+		uint32_t target; /* A bit for each finding of the current round of the target
+				    watch. */
 		/* Bit i is set if the core was last notified that impairment i is present. */
 		uint32_t reported;
 		char no_handover_reason[RF_CTL_TEXT_BYTES];
 		/* Describes the failed service. A stop resets `leader` before it is logged. */
-		char service_text[RF_CTL_TEXT_BYTES];
+		char service_text[RF_CTL_TROUBLE_BYTES];
 	} volume[];
 };
 
 /*
- * Return true if a check fails and the service monitor has queried systemd since the first
+ * Return true if a check fails and the target watch has queried systemd since the first
  * failure. Until then, an orderly stop could be the cause.
  */
 static bool is_failure_confirmed(const struct rf_failover *u, const struct health_check *check)
@@ -134,10 +108,47 @@ static bool leads_without_services(const struct daemon *d, uint32_t volume)
 	       !d->failover->volume[volume].leader.had_services;
 }
 
-static bool is_service_failover_due(const struct daemon *d, const struct leader_health *leader)
+static bool has_service_to_move(const struct volume_state *m)
 {
-	return leader->failed_rounds >= UNIT_FAILURE_ROUNDS ||
-	       is_command_due(d, &leader->command);
+	rf_each_local_service (m, s)
+		if (s->wants_move)
+			return true;
+	return false;
+}
+
+/* Return true if the volume has services, all of which are stopped on purpose. */
+static bool are_services_stopped(const struct volume_state *m)
+{
+	rf_each_local_service (m, s)
+		if (s->view.wanted <= RF_WANTED_RUNNING)
+			return false;
+	return m->first_service;
+}
+
+/* Return true unless each service of the volume has a check that replaces `leader-command`. */
+static bool needs_leader_command(const struct volume_state *m)
+{
+	rf_each_local_service (m, s)
+		if (!(s->report.flags & RF_REPORT_HAS_CHECK))
+			return true;
+	return !m->first_service;
+}
+
+static bool uses_leader_command(const struct volume_state *m)
+{
+	return *m->area_state->daemon->config.hooks.leader_command && needs_leader_command(m);
+}
+
+/* Return true if `leader-command` must fail, because somebody has stopped what it checks. */
+static bool is_command_suspended(const struct volume_state *m,
+				 const struct leader_health *leader)
+{
+	rf_each_local_service (m, s)
+		if (!(s->report.flags & RF_REPORT_HAS_CHECK) &&
+		    (s->view.wanted > RF_WANTED_RUNNING || s->view.is_planned ||
+		     s->view.problem == RF_PROBLEM_HALTED))
+			return true;
+	return leader->is_target_stopped;
 }
 
 /* Store in `text` why each peer is no better than this node, and return `text`. */
@@ -257,7 +268,7 @@ static const char *describe_failed_service(const struct daemon *d, uint32_t volu
 {
 	if (leads_without_services(d, volume))
 		return "This host lacks the services of the volume. Repeat `ringfence join`.";
-	if (d->failover->volume[volume].leader.failed_rounds >= UNIT_FAILURE_ROUNDS)
+	if (has_service_to_move(&d->volume_state[volume]))
 		return d->volume_state[volume].service_fault;
 	return "To find the cause, run the `leader-command` of the [health] section manually.";
 }
@@ -306,9 +317,8 @@ void rf_failover_on_impairment(struct daemon *d, uint32_t volume, const struct r
 
 	d->volume_state[volume].given_up = (struct rf_failover_cause){
 		(uint8_t)d->config.node,
-		s->a == RF_IMPAIRED_GATEWAY && d->failover->lacks_link
-			? RF_OBSTACLE_SERVICE_LINK
-			: obstacles[s->a],
+		s->a == RF_IMPAIRED_GATEWAY && d->lacks_service_link ? RF_OBSTACLE_SERVICE_LINK
+								     : obstacles[s->a],
 		s->epoch + 1};
 	/* Without a target, the core has logged the event `isolated`. */
 	if (s->b)
@@ -321,12 +331,16 @@ static struct rf_impairment get_check_impairment(const struct daemon *d, uint32_
 {
 	const struct rf_failover *u = d->failover;
 	const struct leader_health *leader = &u->volume[volume].leader;
-	uint64_t suspect_ns =
-		d->volume_state[volume].area_state->area.super.timing.suspect_ms * RF_MS_NS;
-	bool has_started =
-		leader->failed_rounds ? leader->have_units_run : leader->has_command_passed;
+	const struct volume_state *m = &d->volume_state[volume];
+	const uint64_t suspect_ns = m->area_state->area.super.timing.suspect_ms * RF_MS_NS;
+	const bool wants_move = has_service_to_move(m);
+	const bool has_started =
+		wants_move ? !m->is_service_starting : leader->has_command_passed;
 
-	if (!leader->epoch || d->leaving || leader->is_volume_stopped)
+	/* A move would interrupt the work for which the services were stopped, such as a
+	 * restore. */
+	if (!leader->epoch || d->leaving ||
+	    (m->first_service ? are_services_stopped(m) : leader->is_target_stopped))
 		return (struct rf_impairment){0};
 	if (kind == RF_IMPAIRED_HOST && is_command_due(d, &u->host))
 		return rf_check_results_describe(&u->host.results, &d->config.hooks,
@@ -337,18 +351,16 @@ static struct rf_impairment get_check_impairment(const struct daemon *d, uint32_
 	if (kind == RF_IMPAIRED_SERVICE && leads_without_services(d, volume))
 		return (struct rf_impairment){.since_ns = leader->since_ns};
 	if (kind == (has_started ? RF_IMPAIRED_SERVICE : RF_IMPAIRED_START) &&
-	    is_service_failover_due(d, leader))
+	    (wants_move || is_command_due(d, &leader->command)))
 		return (struct rf_impairment){.since_ns = leader->since_ns};
 	return (struct rf_impairment){0};
 }
 
 /* Record whether the services have started in this leadership, as soon as that is known. */
-static void record_start_result(const struct daemon *d, struct volume_state *m,
-				const struct leader_health *leader)
+static void record_start_result(struct volume_state *m, const struct leader_health *leader)
 {
-	const bool has_started =
-		(!m->services.count || leader->have_units_run) &&
-		(!*d->config.hooks.leader_command || leader->has_command_passed);
+	const bool has_started = !m->is_service_starting &&
+				 (!uses_leader_command(m) || leader->has_command_passed);
 
 	if (leader->epoch && (has_started || m->is_service_failing))
 		rf_takeover_on_result(m, RF_OBSTACLE_START_FAILED, !has_started);
@@ -360,10 +372,10 @@ static void report_checks(struct daemon *d, uint32_t volume)
 	struct volume_state *m = &d->volume_state[volume];
 	uint32_t *reported = &d->failover->volume[volume].reported;
 
-	m->is_service_failing =
-		m->service_fault[0] ||
+	m->is_command_failing =
 		is_failure_confirmed(d->failover, &d->failover->volume[volume].leader.command);
-	record_start_result(d, m, &d->failover->volume[volume].leader);
+	m->is_service_failing = m->service_fault[0] || m->is_command_failing;
+	record_start_result(m, &d->failover->volume[volume].leader);
 	for (enum rf_impairment_kind k = RF_IMPAIRED_FIRST_CHECK; k < RF_IMPAIRMENTS; k++) {
 		struct rf_event e = {
 			.kind = RF_EV_IMPAIRMENT,
@@ -399,7 +411,7 @@ static void publish_host_health(struct daemon *d)
 
 	e.health.is_healthy =
 		!d->failover->host.results.failing_since_ns && !is_barred_by_gateway(d);
-	e.health.lacks_link = d->failover->lacks_link;
+	e.health.lacks_link = d->lacks_service_link;
 	/*
 	 * A failed check must not keep this host from rejoining a pool or from evicting a host.
 	 */
@@ -430,110 +442,58 @@ static void restart_start_period(struct leader_health *leader)
 	leader->start_ns = rf_loop_clock_ns();
 }
 
-static void apply_unit_findings(struct volume_state *m, struct leader_health *leader,
-				const struct volume_findings *f)
-{
-	uint32_t down = FOUND(DEGRADED) | FOUND(ADDRESS_LOST) | FOUND(FAILED);
-	bool is_active = f->found & FOUND(TARGET_ACTIVE);
-
-	leader->was_target_active |= is_active || f->found & FOUND(TARGET_STOPPING);
-	leader->is_volume_stopped = leader->was_target_active && !is_active;
-	leader->is_service_stopped = leader->is_volume_stopped || f->found & FOUND(STOPPED);
-	m->is_service_down = f->services.count &&
-			     (!is_active || f->found & (down | FOUND(DOWN) | FOUND(STOPPED)));
-	m->is_moving = f->found & FOUND(MOVING);
-	leader->have_units_run |= f->services.count && !m->is_service_down;
-	m->is_service_starting = !leader->have_units_run && !leader->is_service_stopped;
-	leader->down_rounds = f->found & down ? leader->down_rounds + 1 : 0;
-	leader->address_rounds =
-		f->found & FOUND(ADDRESS_LOST) ? leader->address_rounds + 1 : 0;
-	leader->failed_rounds =
-		f->found & FOUND(FAILED) || leader->address_rounds > ADDRESS_RESTORE_ROUNDS
-			? leader->failed_rounds + 1
-			: 0;
-	strcpy(m->service_fault,
-	       leader->down_rounds >= UNIT_FAILURE_ROUNDS ? f->unit_text : "");
-	if (leader->is_service_stopped)
-		restart_start_period(leader);
-}
-
-static void apply_host_findings(struct volume_state *m, const struct volume_findings *f)
-{
-	/* A failed start is no evidence about other services. */
-	if (m->services.definitions != f->services.definitions)
-		rf_takeover_on_result(m, RF_OBSTACLE_START_FAILED, false);
-	m->services = f->services;
-	m->takeover.is_volume_full = f->found & FOUND(FULL);
-	if (f->found & FOUND(DEVICES) && m->role != RF_ROLE_ACTIVE)
-		m->takeover.stopping_rounds++;
-	else
-		m->takeover.stopping_rounds = 0;
-}
-
-static void finish_monitor_round(struct daemon *d, const struct rf_monitor_report *r)
+void rf_failover_on_services(struct daemon *d)
 {
 	struct rf_failover *u = d->failover;
-	bool was_due = u->gateway.is_due, is_complete = r->finding == RF_MONITOR_COMPLETE;
+	const bool was_due = u->gateway.is_due;
 
-	d->gateway_fault[0] = 0;
-	d->failover->lacks_link = u->found_no_link;
-	u->found_no_link = false;
-	for (uint32_t i = 0; i < d->config.volumes; i++) {
-		struct volume_findings *f = &u->volume[i].findings;
-		struct leader_health *leader = &u->volume[i].leader;
-
-		apply_host_findings(&d->volume_state[i], f);
-		leader->had_services |= f->services.count != 0;
-		if (f->gateway_text[0])
-			strcpy(d->gateway_fault, f->gateway_text);
-		if (is_complete && leader->epoch && r->round_ns > leader->since_ns)
-			apply_unit_findings(&d->volume_state[i], leader, f);
-		*f = (struct volume_findings){0};
-	}
-	if (is_complete)
-		u->round_ns = r->round_ns;
 	add_check_result(&u->gateway, &gateway_policy, !d->gateway_fault[0]);
 	if (was_due || u->gateway.is_due)
 		publish_host_health(d);
-	for (uint32_t i = 0; i < d->config.volumes; i++)
+	for (uint32_t i = 0; i < d->config.volumes; i++) {
+		struct leader_health *leader = &u->volume[i].leader;
+
+		leader->had_services |= d->volume_state[i].services.count != 0;
+		if (is_command_suspended(&d->volume_state[i], leader))
+			restart_start_period(leader);
 		report_checks(d, i);
+	}
 }
 
-static void add_service(struct rf_service_set *set, uint32_t checksums)
+static void finish_target_round(struct daemon *d, const struct rf_observer_report *r)
 {
-	set->count += set->count < UINT8_MAX;
-	set->names += (uint16_t)(checksums >> 16);
-	set->definitions += (uint16_t)checksums;
+	struct rf_failover *u = d->failover;
+
+	if (r->finding == RF_TARGETS_COMPLETE)
+		u->round_ns = r->round_ns;
+	for (uint32_t i = 0; i < d->config.volumes; i++) {
+		struct leader_health *leader = &u->volume[i].leader;
+
+		if (r->finding == RF_TARGETS_COMPLETE && leader->epoch &&
+		    r->round_ns > leader->since_ns) {
+			leader->was_target_active |= u->volume[i].target != 0;
+			leader->is_target_stopped =
+				leader->was_target_active &&
+				!(u->volume[i].target & 1u << RF_TARGET_ACTIVE);
+		}
+		u->volume[i].target = 0;
+		if (leader->is_target_stopped)
+			restart_start_period(leader);
+		report_checks(d, i);
+	}
 }
 
-static void on_monitor_report(void *ctx, const struct rf_monitor_report *r)
+static void on_observer_report(void *ctx, const struct rf_observer_report *r)
 {
 	struct daemon *d = ctx;
-	uint32_t volume = rf_config_find_volume(&d->config, r->volume);
+	const uint32_t volume = rf_config_find_volume(&d->config, r->volume);
 
-	if (r->finding == RF_MONITOR_COMPLETE || r->finding == RF_MONITOR_TIMED_OUT) {
-		finish_monitor_round(d, r);
-	} else if (r->finding >= RF_REHEARSAL_COMPLETE) {
+	if (r->finding >= RF_REHEARSAL_COMPLETE)
 		rf_takeover_on_rehearsal(d, r);
-	} else if (r->finding == RF_MONITOR_LINK || r->finding == RF_MONITOR_NO_LINK) {
-		if (!d->failover->found_no_link)
-			snprintf(d->service_interface, sizeof(d->service_interface), "%s",
-				 r->text);
-		d->failover->found_no_link |= r->finding == RF_MONITOR_NO_LINK;
-	} else if (volume < d->config.volumes) {
-		struct volume_findings *f = &d->failover->volume[volume].findings;
-
-		f->found |= 1u << r->finding;
-		if (r->finding == RF_MONITOR_INSTALLED)
-			add_service(&f->services, (uint32_t)strtoul(r->text, NULL, 16));
-		else if (r->finding == RF_MONITOR_FILESYSTEM)
-			f->services.filesystems |=
-				strcmp(r->text, "xfs") ? RF_WIRE_USES_EXT4 : RF_WIRE_USES_XFS;
-		else if (*r->text)
-			snprintf(r->finding == RF_MONITOR_UNREACHABLE ? f->gateway_text
-								      : f->unit_text,
-				 RF_CTL_TEXT_BYTES, "%s", r->text);
-	}
+	else if (r->finding >= RF_TARGETS_COMPLETE)
+		finish_target_round(d, r);
+	else if (volume < d->config.volumes)
+		d->failover->volume[volume].target |= 1u << r->finding;
 }
 
 void rf_failover_on_service_check(struct daemon *d, uint32_t volume, uint64_t epoch,
@@ -548,7 +508,7 @@ void rf_failover_on_service_check(struct daemon *d, uint32_t volume, uint64_t ep
 	 * it could not be started at all, or if the service was stopped on purpose.
 	 */
 	if (epoch != leader->epoch || (status < 0 && status != -ETIME) ||
-	    leader->is_service_stopped)
+	    is_command_suspended(&d->volume_state[volume], leader))
 		return;
 	leader->has_command_passed |= status == 0;
 	if (!leader->has_command_passed &&
@@ -562,6 +522,8 @@ void rf_failover_on_role_change(struct daemon *d, uint32_t volume)
 {
 	struct volume_state *m = &d->volume_state[volume];
 
+	if (m->is_stopping && m->role != RF_ROLE_ACTIVE)
+		m->planned_move.until_ns = rf_loop_clock_ns() + PLANNED_MOVE_NS;
 	m->is_stopping &= m->role == RF_ROLE_ACTIVE;
 	/* Health checks cause handovers, which a pool does not have. */
 	if (d->config.volume[volume].is_pool || m->is_stopping)
@@ -571,22 +533,29 @@ void rf_failover_on_role_change(struct daemon *d, uint32_t volume)
 				       .since_ns = rf_loop_clock_ns(),
 				       .start_ns = rf_loop_clock_ns(),
 				       .had_services = m->services.count};
+	m->role_since_ns = rf_loop_clock_ns();
 	m->expected.has_equipped_peer &= !m->services.count;
 	m->service_fault[0] = 0;
 	m->is_service_starting = m->is_service_down =
 		m->services.count && m->role == RF_ROLE_ACTIVE;
-	m->is_service_failing = m->is_moving = false;
+	m->is_service_failing = m->is_command_failing = m->is_moving = false;
 	m->no_handover_reason = NULL;
 }
 
 void rf_failover_on_stop(struct daemon *d, uint32_t volume)
 {
 	struct volume_state *m = &d->volume_state[volume];
+	struct rf_core_volume v;
 
+	rf_volume_core_view(m, &v);
+	m->planned_move.epoch =
+		v.stop_cause == RF_CAUSE_HANDOVER || v.stop_cause == RF_CAUSE_RESIGNED ? v.epoch
+										       : 0;
+	rf_reports_send_soon();
 	d->failover->volume[volume].leader = (struct leader_health){.had_services = true};
 	m->is_stopping = true;
 	m->service_fault[0] = 0;
-	m->is_service_starting = m->is_service_failing = false;
+	m->is_service_starting = m->is_service_failing = m->is_command_failing = false;
 	m->is_service_down = m->is_moving = !d->config.volume[volume].is_pool;
 	m->no_handover_reason = NULL;
 }
@@ -602,7 +571,8 @@ static void resume_leader_health(struct daemon *d, uint32_t volume)
 	m->is_service_down = was_down;
 	m->is_service_starting = was_starting;
 	m->is_moving = was_moving;
-	d->failover->volume[volume].leader.have_units_run = m->services.count && !was_starting;
+	/* After an upgrade, the services may appear only when they have been converted. */
+	d->failover->volume[volume].leader.had_services = true;
 }
 
 static void on_leader_check_timer(struct rf_timer *t, uint64_t now_ns)
@@ -624,10 +594,11 @@ static void on_leader_check_timer(struct rf_timer *t, uint64_t now_ns)
 	if (now_ns - u->last_check_ns >= interval_ns) {
 		u->last_check_ns = now_ns;
 		for (uint32_t i = 0; i < d->config.volumes; i++)
-			if (u->volume[i].leader.epoch && d->config.hooks.leader_command[0])
+			if (u->volume[i].leader.epoch &&
+			    uses_leader_command(&d->volume_state[i]))
 				rf_hook_dispatch_health(d, i);
 			/*
-			 * A configuration reload has removed the health check `leader-command`,
+			 * The health check `leader-command` no longer applies,
 			 * so clear the fault that its last failure caused.
 			 */
 			else if (u->volume[i].leader.command.results.failing_since_ns)
@@ -652,21 +623,9 @@ int rf_failover_init(struct daemon *d)
 	return 0;
 }
 
-static void add_installed_service(const struct service *s, void *daemon)
-{
-	struct daemon *d = daemon;
-	const uint32_t volume = rf_config_find_volume(&d->config, s->volume);
-
-	if (volume < d->config.volumes)
-		add_service(&d->volume_state[volume].services, service_get_checksums(s));
-}
-
 void rf_failover_attach(struct daemon *d)
 {
-	/* The first status report must not deny the services while the monitor is starting. */
-	if (!access("/run/systemd/system", F_OK))
-		service_for_each(add_installed_service, d);
-	rf_hooks_subscribe_monitor(d->hooks, on_monitor_report);
+	rf_hooks_subscribe_observers(d->hooks, on_observer_report);
 	d->failover->timer = (struct rf_timer){.fire = on_leader_check_timer, .owner = d};
 	rf_loop_set_timer(d->loop, &d->failover->timer, rf_loop_clock_ns());
 }

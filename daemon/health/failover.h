@@ -26,6 +26,8 @@ void rf_failover_on_role_change(struct daemon *daemon, uint32_t volume);
 void rf_failover_on_host_check(struct daemon *daemon, bool passed);
 void rf_failover_on_service_check(struct daemon *daemon, uint32_t volume, uint64_t epoch,
 				  int32_t status);
+/* Report the current state of the services and of their gateways to the core. */
+void rf_failover_on_services(struct daemon *daemon);
 /* Handle these two decisions of the core about a volume. Neither sends an event to the core. */
 void rf_failover_on_policy(struct daemon *daemon);
 void rf_failover_on_impairment(struct daemon *daemon, uint32_t volume,

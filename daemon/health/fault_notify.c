@@ -9,6 +9,7 @@
 #include "daemon/lib/format/voters.h"
 #include "daemon/hooks/dispatch.h"
 #include "daemon/lib/log/log.h"
+#include "daemon/faults/cluster_view.h"
 #include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
 #include "health.h"
@@ -35,6 +36,7 @@ static struct {
 	enum rf_role role;
 	uint64_t role_since_ns, slow_after_ns;
 	uint64_t reported;
+	bool is_recovery_due; /* All faults have cleared, and the hooks have not been told. */
 	enum rf_wait_reason reported_reason;
 	/*
 	 * The cause that was logged when each fault began. The `recovered` log line repeats it
@@ -172,14 +174,30 @@ static void report_fault_change(struct daemon *d, uint32_t volume, enum rf_fault
 	rf_control_broadcast_event(d->control, &e);
 }
 
+/* A failed service that leaves this host clears the fault here, but has not recovered yet. */
+static bool has_service_outage(const struct volume_state *m)
+{
+	struct rf_verdict v;
+
+	if (!m->first_service)
+		return false;
+	rf_get_volume_verdict(&v, m);
+	return v.state == RF_STATE_DOWN || v.state == RF_STATE_MOVING;
+}
+
 static void check_volume_faults(struct daemon *d, uint32_t volume, uint64_t area_faults)
 {
 	uint64_t active = rf_faults_detect_volume(&d->volume_state[volume], area_faults),
 		 reported = fault_state[volume].reported;
 	enum rf_wait_reason why = d->volume_state[volume].leaderless_reason;
 
-	if (reported && !active)
+	fault_state[volume].is_recovery_due =
+		!active && (reported || fault_state[volume].is_recovery_due);
+	if (fault_state[volume].is_recovery_due &&
+	    !has_service_outage(&d->volume_state[volume])) {
+		fault_state[volume].is_recovery_due = false;
 		rf_hook_dispatch_fault(d, volume, NULL);
+	}
 	/* Report the missing leader again if its reason has changed. */
 	if (why != RF_WAIT_NOTHING && why != fault_state[volume].reported_reason)
 		reported &= ~RF_FAULT_BIT(RF_FAULT_LEADERLESS);

@@ -6,14 +6,13 @@
 
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/format/utf8.h"
-#include "ringfence/wire.h"
 #include "takeover_record.h"
 
 /* For each volume, records that no rehearsal has followed its last failed takeover. */
 static bool is_failure_new[RF_CONFIG_VOLUMES_MAX];
 
 /* Keep the first finding of a round. Return false for the later ones. */
-static bool store_finding(struct rf_rehearsal_finding *f, const struct rf_monitor_report *r)
+static bool store_finding(struct rf_rehearsal_finding *f, const struct rf_observer_report *r)
 {
 	if (f->round_ns == r->round_ns)
 		return false;
@@ -26,7 +25,7 @@ static bool store_finding(struct rf_rehearsal_finding *f, const struct rf_monito
 }
 
 static void complete_rehearsal(struct rf_takeover_record *t, uint32_t volume,
-			       const struct rf_monitor_report *r)
+			       const struct rf_observer_report *r)
 {
 	if (t->warning.round_ns != r->round_ns)
 		*t->warning.text = 0;
@@ -42,35 +41,12 @@ static void complete_rehearsal(struct rf_takeover_record *t, uint32_t volume,
 	t->valid_until_ns = rf_loop_clock_ns() + strtoull(r->text, NULL, 10) * RF_MS_NS;
 }
 
-static enum rf_obstacle get_rehearsal_obstacle(const struct volume_state *m, uint32_t finding)
-{
-	/* A standby does not read the volume, so it learns the types from the leader. */
-	const unsigned types = m->expected.of_leader.filesystems;
-
-	switch (finding) {
-	case RF_REHEARSAL_TAKEOVER_HOOK:
-		return RF_OBSTACLE_BROKEN_HOOK;
-	case RF_REHEARSAL_IDS:
-		return RF_OBSTACLE_OTHER_IDS;
-	case RF_REHEARSAL_SERVICE:
-		return RF_OBSTACLE_CANNOT_START;
-	case RF_REHEARSAL_EXT4:
-		return types & RF_WIRE_USES_EXT4 ? RF_OBSTACLE_CANNOT_START : RF_OBSTACLE_NONE;
-	case RF_REHEARSAL_XFS:
-		return types & RF_WIRE_USES_XFS ? RF_OBSTACLE_CANNOT_START : RF_OBSTACLE_NONE;
-	default:
-		return RF_OBSTACLE_NONE;
-	}
-}
-
-void rf_takeover_on_rehearsal(struct daemon *d, const struct rf_monitor_report *r)
+void rf_takeover_on_rehearsal(struct daemon *d, const struct rf_observer_report *r)
 {
 	const uint32_t volume = rf_config_find_volume(&d->config, r->volume);
 
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		struct rf_takeover_record *t = &d->volume_state[i].takeover;
-		const enum rf_obstacle o =
-			get_rehearsal_obstacle(&d->volume_state[i], r->finding);
 
 		if (*r->volume && volume != i)
 			continue;
@@ -78,8 +54,8 @@ void rf_takeover_on_rehearsal(struct daemon *d, const struct rf_monitor_report *
 			complete_rehearsal(t, i, r);
 		else if (r->finding == RF_REHEARSAL_OTHER_HOOK)
 			store_finding(&t->warning, r);
-		else if (o && store_finding(&t->error, r))
-			t->rehearsal = o;
+		else if (store_finding(&t->error, r))
+			t->rehearsal = RF_OBSTACLE_BROKEN_HOOK;
 	}
 }
 

@@ -62,7 +62,7 @@ struct unanswered {
 
 struct rf_hooks {
 	struct rf_hooks_ops ops;
-	rf_monitor_fn *on_monitor;
+	rf_observer_fn *on_observed;
 	int fd;
 	/*
 	 * ID of the process that runs hook scripts (the hook runner), or 0 if an earlier daemon
@@ -239,14 +239,14 @@ void rf_hooks_adopt(struct rf_hooks *h, int fd, uint32_t pending)
 void rf_hooks_redirect(struct rf_hooks *h, const struct rf_hooks_ops *ops)
 {
 	h->ops = *ops;
-	h->on_monitor = NULL;
+	h->on_observed = NULL;
 	h->may_restart = false;
 	h->count = 0;
 }
 
-void rf_hooks_subscribe_monitor(struct rf_hooks *h, rf_monitor_fn *on_report)
+void rf_hooks_subscribe_observers(struct rf_hooks *h, rf_observer_fn *on_report)
 {
-	h->on_monitor = on_report;
+	h->on_observed = on_report;
 }
 
 uint32_t rf_hooks_pending_count(const struct rf_hooks *h)
@@ -411,10 +411,10 @@ static void handle_runner_reply(struct rf_hooks *h, const struct hook_reply *r)
 	case HOOK_LINE:
 		o->on_line(o->ctx, r->status != 0, r->from, r->text);
 		break;
-	case HOOK_MONITOR:
-		if (h->on_monitor)
-			h->on_monitor(o->ctx, &(struct rf_monitor_report){r->hook, r->epoch,
-									  r->from, r->text});
+	case HOOK_OBSERVED:
+		if (h->on_observed)
+			h->on_observed(o->ctx, &(struct rf_observer_report){r->hook, r->epoch,
+									    r->from, r->text});
 		break;
 	case HOOK_STOP_REPORT:
 		if (o->on_stop_report)

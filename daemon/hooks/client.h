@@ -24,7 +24,7 @@
 #include <sys/types.h>
 
 #include "daemon/lib/config/sections.h"
-#include "monitor.h"
+#include "observers.h"
 
 #define RF_HOOKS_LINE_BYTES 400u
 #define RF_HOOKS_GROUPS_MAX 32
@@ -72,7 +72,10 @@ struct rf_hooks_call {
 	char event[20], role[20], prev_role[20], reason[24];
 	char cluster[RF_NAME_BYTES], volume_name[RF_NAME_BYTES], host[RF_HOST_BYTES];
 	char device[RF_HOOKS_PATH_BYTES];
-	char desc[400];
+	char desc[640];
+	/* The remaining fields are set only for the event service-change. */
+	char service[RF_NAME_BYTES], state[20], prev_state[20], user[40];
+	uint64_t outage_ms;
 };
 
 /* Returns the time limit of an event, or of the health command if `call` is NULL. */
@@ -177,8 +180,8 @@ int rf_hooks_enable_restart(struct rf_hooks *hooks, uint32_t volumes);
  * Returns 0, or -errno on failure, in which case the old configuration stays in effect.
  */
 int rf_hooks_configure(struct rf_hooks *hooks, const struct rf_hooks_setup *setup);
-/* Sets the callback for the reports of the service monitor. It receives rf_hooks_ops.ctx. */
-void rf_hooks_subscribe_monitor(struct rf_hooks *hooks, rf_monitor_fn *on_report);
+/* Sets the callback for the findings of the observers. It receives rf_hooks_ops.ctx. */
+void rf_hooks_subscribe_observers(struct rf_hooks *hooks, rf_observer_fn *on_report);
 /* Stops the hook runner and all its scripts, and waits until they have exited. */
 void rf_hooks_stop(struct rf_hooks *hooks);
 /*

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Creates hook events from state changes in the daemon. The notification events (leader-change,
- * fenced, gate-refused, degraded, recovered) do not affect the leadership. With `pre-campaign =
- * yes`, this node campaigns for a volume only after the pre-campaign hook has succeeded. That
- * result is valid until the volume has a leader again.
+ * fenced, gate-refused, degraded, recovered, service-change) do not affect the leadership. With
+ * `pre-campaign = yes`, this node campaigns for a volume only after the pre-campaign hook has
+ * succeeded. That result is valid until the volume has a leader again.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -212,6 +212,20 @@ void rf_hook_dispatch_fault(struct daemon *d, uint32_t volume, const struct rf_f
 	else
 		submit_hook_call(d, &c, "all faults of %s on this node have cleared",
 				 c.volume_name);
+}
+
+void rf_hook_dispatch_service_change(struct daemon *d, uint32_t volume,
+				     const struct rf_service_change *change)
+{
+	struct rf_hooks_call c;
+
+	init_hook_call(&c, d, volume, RF_HOOK_EVENT_SERVICE_CHANGE, change->cause);
+	snprintf(c.service, sizeof(c.service), "%s", change->service);
+	snprintf(c.state, sizeof(c.state), "%s", change->state);
+	snprintf(c.prev_state, sizeof(c.prev_state), "%s", change->previous_state);
+	snprintf(c.user, sizeof(c.user), "%s", change->user);
+	c.outage_ms = change->outage_ms;
+	submit_hook_call(d, &c, "%s", change->text);
 }
 
 void rf_hook_dispatch_health(struct daemon *d, uint32_t volume)

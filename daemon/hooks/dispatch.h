@@ -21,11 +21,19 @@ enum rf_hook_event {
 	RF_HOOK_EVENT_RECOVERED,
 	RF_HOOK_EVENT_PRE_CAMPAIGN,
 	RF_HOOK_EVENT_PRE_DEMOTE,
-	RF_HOOK_EVENT_LAST = RF_HOOK_EVENT_PRE_DEMOTE,
+	RF_HOOK_EVENT_SERVICE_CHANGE,
+	RF_HOOK_EVENT_LAST = RF_HOOK_EVENT_SERVICE_CHANGE,
 	/*
 	 * This event runs the health check `[health] leader-command` instead of hook scripts.
 	 */
 	RF_HOOK_EVENT_HEALTH,
+};
+
+struct rf_service_change {
+	const char *service, *state, *previous_state, *cause;
+	const char *user;   /* The user who has asked for the change, or "". */
+	uint64_t outage_ms; /* The outage that this change ends; 0 = none. */
+	char text[640];
 };
 
 /* Returns the name of an enum rf_hook or enum rf_hook_event value, or "" if it is invalid. */
@@ -51,6 +59,8 @@ void rf_hook_dispatch_gate_refused(struct daemon *daemon, uint32_t volume, uint6
 /* Submits the event `degraded` for a fault, or `recovered` if `fault` is NULL. */
 void rf_hook_dispatch_fault(struct daemon *daemon, uint32_t volume,
 			    const struct rf_fault_report *fault);
+void rf_hook_dispatch_service_change(struct daemon *daemon, uint32_t volume,
+				     const struct rf_service_change *change);
 void rf_hook_dispatch_health(struct daemon *daemon, uint32_t volume);
 /* Runs the pre-campaign hook for each volume of the area that has no leader. */
 void rf_hook_poll_pre_campaign(struct area_state *area_state);

@@ -1,19 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Keeps the service monitor and the rehearsal running as children of the hook runner. */
+/* Keeps the observers running as children of the hook runner. */
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "daemon/service/service_list.h"
-#include "monitor.h"
-#include "rehearsal.h"
+#include "observers.h"
 #include "runner.h"
 
 /* Without systemd, the runner only has to notice a new hook directory or a dead rehearsal. */
 #define NO_SYSTEMD_INTERVAL_MS 5000u
 
 /* Each process ID is 0 until that process is first needed. */
-static pid_t monitor_pid, rehearsal_pid;
+static pid_t target_watch_pid, rehearsal_pid;
 static uint64_t next_supervision_ns;
 
 static bool is_child_running(pid_t pid)
@@ -35,19 +33,18 @@ static void keep_observer_running(pid_t *pid, const char *name, void (*run)(void
 uint64_t rf_observers_supervise(void)
 {
 	const struct rf_hooks_config *c = &rf_runner.setup->config;
-	bool has_systemd, has_services;
+	bool has_systemd;
 
 	if (rf_runner_now_ns() < next_supervision_ns)
 		return next_supervision_ns;
 	has_systemd = !access("/run/systemd/system", F_OK);
-	has_services = has_systemd && !access(SERVICES_DIR, F_OK);
-	/* The administrator's own checks need the monitor to detect an orderly stop. */
-	if (has_services || (has_systemd && (*c->health_command || *c->leader_command)))
-		keep_observer_running(&monitor_pid, "ringfence-check", rf_monitor_main);
+	if (has_systemd && (*c->health_command || *c->leader_command))
+		keep_observer_running(&target_watch_pid, "ringfence-check",
+				      rf_target_watch_main);
 	/* Only a rehearsal can clear the findings of an earlier one. */
-	if (rehearsal_pid || has_services || !access(c->dir, F_OK))
+	if (rehearsal_pid || !access(c->dir, F_OK))
 		keep_observer_running(&rehearsal_pid, "ringfence-ready", rf_rehearsal_main);
-	next_supervision_ns = rf_runner_deadline_ns(has_systemd ? RF_MONITOR_INTERVAL_MS
+	next_supervision_ns = rf_runner_deadline_ns(has_systemd ? RF_OBSERVER_INTERVAL_MS
 								: NO_SYSTEMD_INTERVAL_MS);
 	return next_supervision_ns;
 }

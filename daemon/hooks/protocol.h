@@ -83,8 +83,8 @@ enum hook_reply_kind {
 	HOOK_QUIET = 2,
 	HOOK_LINE = 3,
 	HOOK_HEALTH = 4,
-	/* Carries a struct rf_monitor_report in the fields hook, epoch, from and text. */
-	HOOK_MONITOR = 5,
+	/* Carries a struct rf_observer_report in the fields hook, epoch, from and text. */
+	HOOK_OBSERVED = 5,
 	HOOK_STOP_REPORT = 6, /* Carries an enum rf_stop_stage in the field hook. */
 };
 

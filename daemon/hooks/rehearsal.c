@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Schedules the rounds of the rehearsal, and rehearses the hooks. See rehearsal.h. */
+/* Rehearses the hooks. See observers.h. */
 #include <dirent.h>
 #include <grp.h>
 #include <poll.h>
@@ -13,31 +13,28 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "daemon/lib/format/utf8.h"
-#include "daemon/service/service_rehearsal.h"
-#include "rehearsal.h"
+#include "observers.h"
 #include "runner.h"
 
 #define ROUND_INTERVAL_MS 5000
-/* On a slow host or with many services, the interval is this multiple of a round's CPU time. */
+/* On a slow host or with many hooks, the interval is this multiple of a round's CPU time. */
 #define IDLE_FACTOR 100
 /* A round follows this long after a change, so that a command can write all of its files. */
 #define SETTLE_MS 200
 /* A new failure is often an installation in progress, so the first retries are quick. */
 #define QUICK_RETRIES 5
 #define QUICK_RETRY_MS 500
-/* The runner replaces this process if one service or all hooks take longer than this. */
+/* The runner replaces this process if a round takes longer than this. */
 #define STEP_TIMEOUT_S 30
 
 struct rehearsal_round {
 	uint64_t start_ns;
 	int changes; /* An inotify descriptor, or -1 if only the interval starts a round. */
-	bool has_failed, has_services;
-	struct service_rehearsal services;
+	bool has_failed;
 };
 
 __attribute__((format(printf, 4, 5))) static void report_rehearsal(
-	struct rehearsal_round *round, enum rf_monitor_finding finding, const char *volume,
+	struct rehearsal_round *round, enum rf_observation finding, const char *volume,
 	const char *format, ...)
 {
 	char text[RF_HOOKS_LINE_BYTES];
@@ -47,7 +44,7 @@ __attribute__((format(printf, 4, 5))) static void report_rehearsal(
 	vsnprintf(text, sizeof(text), format, ap);
 	va_end(ap);
 	round->has_failed |= finding != RF_REHEARSAL_COMPLETE;
-	rf_monitor_send(&(struct rf_monitor_report){finding, round->start_ns, volume, text});
+	rf_observer_send(&(struct rf_observer_report){finding, round->start_ns, volume, text});
 }
 
 static void watch_directory(const struct rehearsal_round *round, const char *path)
@@ -124,6 +121,7 @@ static void rehearse_hooks(struct rehearsal_round *round)
 {
 	DIR *directory = opendir(rf_runner.setup->config.dir);
 
+	watch_directory(round, "/etc/ringfence");
 	rehearse_script_directory(round, "");
 	if (!directory)
 		return;
@@ -132,52 +130,6 @@ static void rehearse_hooks(struct rehearsal_round *round)
 		if (e->d_type != DT_REG && strcmp(e->d_name, ".") && strcmp(e->d_name, ".."))
 			rehearse_script_directory(round, e->d_name);
 	closedir(directory);
-}
-
-static void rehearse_one_service(const struct service *s, void *ctx)
-{
-	struct rehearsal_round *round = ctx;
-	struct service_rehearsal *r = &round->services;
-	char hook[PATH_MAX];
-
-	alarm(STEP_TIMEOUT_S);
-	if (!round->has_services)
-		service_rehearsal_begin(r);
-	round->has_services = true;
-	snprintf(hook, sizeof(hook), "%s/50-systemd", rf_runner.setup->config.dir);
-	if (!rf_hooks_is_executable(hook) || !rf_hooks_script_handles(hook, "promote"))
-		report_rehearsal(round, RF_REHEARSAL_TAKEOVER_HOOK, s->volume,
-				 "The hook %s, which starts the services, is missing or "
-				 "disabled. Restore it from the package, with mode 0755.",
-				 hook);
-	else if (!service_rehearse_ids(r, s))
-		report_rehearsal(round, RF_REHEARSAL_IDS, s->volume,
-				 "Service %s cannot use its files. %s", s->name, r->why);
-	else if (!service_rehearse_start(r, s) && !r->has_timed_out)
-		report_rehearsal(round, RF_REHEARSAL_SERVICE, s->volume,
-				 "Service %s cannot start. %s: %s", s->name, r->unit, r->why);
-}
-
-static void rehearse_services(struct rehearsal_round *round)
-{
-	/* /etc holds the users, and a reload of systemd recreates directories in /run/systemd.
-	 */
-	static const char *const watched[] = {"/etc",    "/etc/ringfence", SERVICES_DIR,
-					      STEPS_DIR, UNITS_DIR,        "/run/systemd"};
-	char why[RF_PROGRAM_TEXT_BYTES];
-
-	if (access("/run/systemd/system", F_OK))
-		return;
-	for (size_t i = 0; i < sizeof(watched) / sizeof(*watched); i++)
-		watch_directory(round, watched[i]);
-	gethostname(round->services.host, HOST_NAME_MAX);
-	rf_utf8_make_printable(round->services.host);
-	service_for_each(rehearse_one_service, round);
-	service_rehearsal_end(&round->services);
-	if (!service_rehearse_filesystem_type("ext4", why))
-		report_rehearsal(round, RF_REHEARSAL_EXT4, "", "%s", why);
-	if (!service_rehearse_filesystem_type("xfs", why))
-		report_rehearsal(round, RF_REHEARSAL_XFS, "", "%s", why);
 }
 
 /* Returns the CPU time that this process and its children have used. */
@@ -218,14 +170,11 @@ void rf_rehearsal_main(void)
 
 		alarm(STEP_TIMEOUT_S);
 		rehearse_hooks(&round);
-		rehearse_services(&round);
 		cost_ms = (int)(get_used_cpu_ms() - used_ms);
 		interval_ms = MAX(ROUND_INTERVAL_MS, IDLE_FACTOR * cost_ms);
-		/* If systemd has not replied, the previous result stays until it expires. */
-		if (!round.services.has_timed_out)
-			report_rehearsal(&round, RF_REHEARSAL_COMPLETE, "", "%d",
-					 2 * interval_ms + STEP_TIMEOUT_S * 1000);
-		failures = round.has_failed || round.services.has_timed_out ? failures + 1 : 0;
+		report_rehearsal(&round, RF_REHEARSAL_COMPLETE, "", "%d",
+				 2 * interval_ms + STEP_TIMEOUT_S * 1000);
+		failures = round.has_failed ? failures + 1 : 0;
 		if (failures && failures <= QUICK_RETRIES)
 			interval_ms = QUICK_RETRY_MS;
 		await_next_round(changes, interval_ms, cost_ms);

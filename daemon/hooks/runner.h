@@ -188,7 +188,7 @@ void rf_stopper_handle_packet(struct hook_stop_packet *packet);
 void rf_stopper_on_exit(pid_t pid);
 
 /*
- * Starts the service monitor and the rehearsal if they are needed and not running. Returns the
+ * Starts the observers if they are needed and not running. Returns the
  * CLOCK_MONOTONIC time of the next call.
  */
 uint64_t rf_observers_supervise(void);

@@ -38,7 +38,7 @@ static void set_env_text(const char *name, const char *value)
  */
 static void set_env_utf8(const char *name, const char *bytes)
 {
-	char text[256];
+	char text[sizeof(((struct rf_hooks_call *)0)->desc)];
 
 	snprintf(text, sizeof(text), "%s", bytes);
 	set_env_text(name, rf_utf8_sanitize(text));
@@ -102,6 +102,15 @@ static void set_pool_environment(const struct rf_config *c, const char *name)
 	set_env_text("DEVICES", list);
 }
 
+static void set_service_environment(const struct rf_hooks_call *c)
+{
+	set_env_text("SERVICE", c->service);
+	set_env_text("SERVICE_STATE", c->state);
+	set_env_text("SERVICE_PREV_STATE", c->prev_state);
+	set_env_utf8("USER", c->user);
+	set_env_number("OUTAGE_MS", c->outage_ms);
+}
+
 static void build_hook_environment(const struct rf_hooks_setup *setup,
 				   const struct rf_hooks_call *c, bool is_state_unreadable)
 {
@@ -117,6 +126,8 @@ static void build_hook_environment(const struct rf_hooks_setup *setup,
 	set_env_text("DEVICE", c->device);
 	if (pool_config)
 		set_pool_environment(pool_config, c->volume_name);
+	if (*c->service)
+		set_service_environment(c);
 	set_env_utf8("NODE", c->host);
 	set_env_number("NODE_ID", c->node);
 	set_env_text("ROLE", c->role);

@@ -45,6 +45,7 @@ const char *rf_hook_event_name(uint32_t hook)
 		[RF_HOOK_EVENT_RECOVERED] = "recovered",
 		[RF_HOOK_EVENT_PRE_CAMPAIGN] = "pre-campaign",
 		[RF_HOOK_EVENT_PRE_DEMOTE] = "pre-demote",
+		[RF_HOOK_EVENT_SERVICE_CHANGE] = "service-change",
 		[RF_HOOK_EVENT_HEALTH] = "health",
 	};
 

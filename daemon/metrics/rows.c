@@ -13,6 +13,7 @@
 #include "daemon/lib/format/names.h"
 #include "daemon/locks/locks.h"
 #include "daemon/faults/faults.h"
+#include "daemon/faults/service_reports.h"
 #include "daemon/node/daemon.h"
 #include "daemon/faults/leaderless.h"
 #include "daemon/state/leader_state.h"
@@ -23,7 +24,7 @@ struct metric_writer {
 	rf_control_row_fn row;
 	void *client;
 	uint8_t area[RF_UUID_BYTES];
-	const char *volume;
+	const char *volume, *service;
 	uint32_t node;
 };
 
@@ -36,6 +37,8 @@ static void init_metric_row(const struct metric_writer *t, struct rf_ctl_metric 
 	r->node = t->node;
 	memcpy(r->area, t->area, sizeof(r->area));
 	snprintf(r->volume, sizeof(r->volume), "%s", t->volume ? t->volume : "");
+	if (t->service)
+		strcpy((char *)r->bucket, t->service);
 }
 
 static void emit_metric_2_labels(struct metric_writer *t, enum rf_metric metric,
@@ -178,6 +181,25 @@ static void emit_fault_metrics(struct metric_writer *t, const struct daemon *d, 
 	}
 }
 
+static void emit_service_metrics(struct metric_writer *t, const struct volume_state *m,
+				 const struct rf_local_service *s)
+{
+	const struct rf_service_view *v = rf_service_get_view(m, s);
+	struct rf_verdict verdict;
+
+	rf_get_service_verdict(&verdict, m, s);
+	t->service = s->report.name;
+	emit_metric(t, RF_METRIC_SERVICE_UP, "", verdict.state == RF_STATE_UP);
+	emit_metric(t, RF_METRIC_SERVICE_DOWN, "",
+		    verdict.state == RF_STATE_DOWN ||
+			    (verdict.state == RF_STATE_MOVING && !verdict.planned));
+	emit_metric_2_labels(t, RF_METRIC_SERVICE_INFO,
+			     rf_run_state_types[v ? v->state : 0].name,
+			     rf_problem_types[v ? v->problem : 0].name, 1);
+	emit_metric(t, RF_METRIC_SERVICE_FAILURES, "", s->failures);
+	t->service = NULL;
+}
+
 static void emit_protection_metrics(struct metric_writer *t, const struct volume_state *m)
 {
 	static const char *const uses[RF_LUN_USES] = {"data", "quorum"};
@@ -185,6 +207,8 @@ static void emit_protection_metrics(struct metric_writer *t, const struct volume
 
 	rf_get_volume_verdict(&verdict, m);
 	rf_status_send_verdict_metrics(&verdict, t->volume, t->row, t->client);
+	rf_each_local_service (m, s)
+		emit_service_metrics(t, m, s);
 	for (unsigned use = 0; use < RF_LUN_USES; use++) {
 		const struct rf_path_count *paths = &rf_path_monitor_get(m, use)->sum;
 

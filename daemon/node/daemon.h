@@ -14,7 +14,7 @@
 #ifndef RF_DAEMON_NODE_DAEMON_H
 #define RF_DAEMON_NODE_DAEMON_H
 
-#include "service_set.h"
+#include "services.h"
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/area/configured.h"
 #include "daemon/lib/config/config.h"
@@ -134,7 +134,7 @@ struct rf_failover_cause {
 
 /* What this host has observed about its own ability to take over a volume. */
 struct rf_takeover_record {
-	/* The obstacle that the last rehearsal has found (daemon/hooks/rehearsal.h). */
+	/* The obstacle that the last rehearsal has found (daemon/hooks/observers.h). */
 	enum rf_obstacle rehearsal;
 	/* The cause of that obstacle, and a broken hook that does not affect a takeover. */
 	struct rf_rehearsal_finding {
@@ -144,8 +144,6 @@ struct rf_takeover_record {
 	uint64_t valid_until_ns; /* The expiry of the last complete rehearsal; 0 = none. */
 	/* The step at which a real takeover failed, until it succeeds or `resume` clears it. */
 	enum rf_obstacle failure;
-	/* The number of monitor rounds for which the devices have outlived a leadership. */
-	uint32_t stopping_rounds;
 	bool is_volume_full; /* A filesystem of this leader has no space for the next start. */
 };
 
@@ -238,25 +236,32 @@ struct volume_state {
 	 * 0 or the configured pre-campaign hook script has not yet succeeded.
 	 */
 	bool abstains;
-	/* The health check leader-command is failing in the current leadership. */
-	bool is_service_failing;
+	/* In the current leadership, leader-command fails, or that or a service has failed. */
+	bool is_command_failing, is_service_failing;
 	/*
 	 * If a failed health check requires a handover that is not possible, this text gives
 	 * the reason. Otherwise it is NULL.
 	 */
 	const char *no_handover_reason;
 	struct rf_group_link group;
-	/* Describes the failed systemd unit of a service on this leader, or is empty. */
-	char service_fault[RF_CTL_TEXT_BYTES];
+	/* Describes a failed service on this leader, or is empty. */
+	char service_fault[RF_CTL_TROUBLE_BYTES];
+	struct rf_local_service *first_service;
 	struct rf_service_set services; /* The services of the volume on this host. */
 	struct rf_expected_services expected;
 	struct rf_takeover_record takeover;
 	struct rf_failover_cause last_failover, given_up;
 	bool is_service_starting; /* The services have not yet run in this leadership. */
-	/* This node leads, but a service is still starting or was stopped on purpose. */
+	/* This node leads, but a service that should run does not. */
 	bool is_service_down;
-	bool is_moving;   /* An orderly stop or the failover test stops the services. */
-	bool is_stopping; /* The orderly stop of this leadership has begun. */
+	bool is_moving;         /* An orderly stop ends the services. */
+	bool is_stopping;       /* The orderly stop of this leadership has begun. */
+	uint64_t role_since_ns; /* The time of the last change of `role` or `leader`. */
+	/* The epoch that this node gives up on request, until the next leader runs the
+	 * services. */
+	struct {
+		uint64_t epoch, until_ns;
+	} planned_move;
 };
 
 struct daemon {
@@ -337,6 +342,7 @@ struct daemon {
 	char gateway_fault[RF_CTL_TEXT_BYTES];
 	/* The interface of a service, preferably one without a link, or "". */
 	char service_interface[16];
+	bool lacks_service_link;
 };
 
 /* Return the configuration index of volume_state[i]. A foreign lease has that of its pool. */

@@ -3,6 +3,7 @@
  * After each event of the core, reports changes of role, leader and join state to control
  * clients, hooks, metrics and the service manager.
  */
+#include "daemon/health/supervision.h"
 #include "roles.h"
 #include "daemon/locks/locks.h"
 #include "daemon/control/server.h"
@@ -41,6 +42,7 @@ static void notify_role_change(struct daemon *d, uint32_t volume,
 	m->epoch = v->epoch;
 	m->leader = leader;
 	rf_failover_on_role_change(d, volume);
+	rf_supervision_on_role_change(d, volume);
 	rf_sd_status_update(d);
 }
 

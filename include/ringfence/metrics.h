@@ -24,7 +24,8 @@
  *
  * `of` is the object that the metric describes: d (the daemon), a (a quorum area, with the
  * label area), p (a peer, with area and node), v (a volume, with volume), n (a volume on this
- * node, with area, node and volume) or k (a quorum disk, with area and device).
+ * node, with area, node and volume), k (a quorum disk, with area and device) or s (a service,
+ * with volume and service).
  *
  * `label` and `label2` name additional labels, or are empty.
  */
@@ -119,7 +120,16 @@
 	X(POOL_REQUESTS, "pool_lock_requests_total", c, v, "result", "",                      \
 	  "Number of requests to acquire a lock on this host.")                               \
 	X(POOL_LOCKS_LOST, "pool_locks_lost_total", c, v, "", "",                             \
-	  "Number of locks that were held when this host's lease ended.")
+	  "Number of locks that were held when this host's lease ended.")                     \
+	X(SERVICE_UP, "service_up", g, s, "", "", "1 if the service runs on any host.")       \
+	X(SERVICE_DOWN, "service_down", g, s, "", "",                                         \
+	  "1 if the service does not run, although nobody has stopped, moved or restarted "   \
+	  "it.")                                                                              \
+	X(SERVICE_INFO, "service_info", g, s, "state", "problem",                             \
+	  "Always 1. The labels give the state of the service on its leader, and its "        \
+	  "problem.")                                                                         \
+	X(SERVICE_FAILURES, "service_failures_total", c, s, "", "",                           \
+	  "Number of times that the service has failed on this host.")
 
 enum rf_metric {
 #define RF_METRIC_ID(id, ...) RF_METRIC_##id,

@@ -205,6 +205,7 @@ struct rf_wire_lock_query {
 #define RF_WIRE_STARTING 0x10u    /* The services have not run yet in this epoch. */
 #define RF_WIRE_USES_EXT4 0x20u   /* A service of the sender has mounted ext4. */
 #define RF_WIRE_USES_XFS 0x40u    /* A service of the sender has mounted XFS. */
+#define RF_WIRE_PLANNED 0x80u     /* The sender gives the volume up on request, or just did. */
 
 struct rf_wire_condition {
 	/*
@@ -234,10 +235,8 @@ struct rf_wire_report {
 
 /* Describes the services of one volume on the sender of a report. */
 struct rf_wire_services {
-	/*
-	 * Checksums of the names and of the definitions of the services; 0 = none or unknown.
-	 */
-	__le16 names, definitions;
+	__le16 names;    /* Checksum of the names of the services; 0 = none or unknown. */
+	__le16 reserved; /* Must be 0, because release 0.4.0 compares any other value. */
 	/*
 	 * The node whose failure began the current epoch, and its obstacle; 0 = none is known.
 	 */
@@ -251,6 +250,26 @@ struct rf_wire_services {
 struct rf_wire_report_details {
 	char interface[16]; /* The interface of the sender's services or heartbeats, or "". */
 	struct rf_wire_services volume[RF_WIRE_REPORT_VOLUMES];
+} __attribute__((packed));
+
+/*
+ * Describes one service. It follows the details of a report without conditions, so that earlier
+ * releases ignore it. A leader reports each of its services, and a standby only its findings.
+ * ringfence/supervision.h defines the values, and struct rf_service_view describes the fields.
+ */
+struct rf_wire_service {
+	char name[RF_NAME_BYTES];
+	__le16 volume;
+	__u8 finding;
+	char finding_text[320];
+	__le64 epoch; /* If it is 0, the sender does not lead, and the remaining fields are 0.
+		       */
+	__le64 serial, links, since_unix_ns;
+	__le64 outage_ns; /* The duration of the current outage; 0 = none. */
+	__le32 definition;
+	__u8 state, problem, wanted, is_planned, files;
+	__le32 digest[16];
+	char user[33], text[320];
 } __attribute__((packed));
 
 /*
@@ -327,6 +346,7 @@ _Static_assert(RF_WIRE_PACKET_BYTES <= 1280, "A packet must fit the minimum MTU 
 _Static_assert(sizeof(struct rf_wire_condition) == 40, "condition");
 _Static_assert(sizeof(struct rf_wire_report) <= RF_MESSAGE_BYTES, "report");
 _Static_assert(sizeof(struct rf_wire_presence) <= sizeof(struct rf_wire_report), "presence");
+_Static_assert(sizeof(struct rf_wire_service) == 853, "service");
 _Static_assert(sizeof(struct rf_wire_move) == 216, "move");
 _Static_assert(sizeof(struct rf_wire_service_request) == 522, "service request");
 _Static_assert(sizeof(struct rf_wire_envelope) == 48, "envelope");

@@ -16,7 +16,6 @@
 #include "daemon/lib/status/status_keys.h"
 #include "tools/cli/lib/status/status_json.h"
 #include "tools/cli/output.h"
-#include "tools/cli/lib/service/report.h"
 #include "tools/cli/names.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
@@ -129,18 +128,12 @@ static void add_sample_values(struct status_object *o, struct rf_status_value *v
 /* Check the JSON of a status that has one object of each kind, with all values known. */
 static void check_status(void)
 {
-	static struct rf_status_value values[RF_STATUS_SERVICES][COUNT(keys)];
-	struct status_object object[RF_STATUS_SERVICES] = {0};
-	struct service_report service[2] = {{.state = "x"},
-					    {.state = "x", .unit = "x", .text = "x"}};
+	static struct rf_status_value values[RF_STATUS_STANDBYS][COUNT(keys)];
+	struct status_object object[RF_STATUS_STANDBYS] = {0};
 	struct standby_report standby[2] = {{"x", "x", 0}, {"x", "x", 1}};
-	struct control_status s = {.object = object,
-				   .standbys = 2,
-				   .standby = standby,
-				   .services = 2,
-				   .service = service};
+	struct control_status s = {.object = object, .standbys = 2, .standby = standby};
 
-	for (enum rf_status_object kind = RF_STATUS_DAEMON; kind < RF_STATUS_SERVICES; kind++) {
+	for (enum rf_status_object kind = RF_STATUS_DAEMON; kind < RF_STATUS_STANDBYS; kind++) {
 		object[s.objects].kind = kind;
 		add_sample_values(&object[s.objects++], values[kind]);
 	}

@@ -55,8 +55,7 @@ static void leader_must_serve_the_volume(void **state)
 	assert_int_equal(v.state, RF_STATE_UP);
 	assert_string_equal(v.runs_on, "a");
 	a->is_service_down = true;
-	assert_verdict(RF_PROTECTION_DOWN, "service-down",
-		       "start ringfence-leader@vol0.target");
+	assert_verdict(RF_PROTECTION_DOWN, "service-down", "a service on a does not run");
 	assert_int_equal(v.state, RF_STATE_DOWN);
 	assert_string_equal(v.runs_on, "");
 	a->is_starting = true;
@@ -96,7 +95,8 @@ static void every_fault_on_any_host_counts(void **state)
 			reset_cluster(state);
 			in.nodes = node == 3 ? 3 : 2;
 			strcpy(in.node[node].condition.fault, name);
-			if (i == RF_FAULT_REHEARSAL || i == RF_FAULT_BROKEN_HOOK) {
+			if (i == RF_FAULT_REHEARSAL || i == RF_FAULT_SERVICE_AT_RISK ||
+			    i == RF_FAULT_BROKEN_HOOK) {
 				assert_verdict(RF_PROTECTION_FULL, "",
 					       rf_fault_types[i].summary);
 				continue;
@@ -110,14 +110,14 @@ static void every_fault_on_any_host_counts(void **state)
 
 static void other_services_are_an_obstacle(void **state)
 {
-	const struct rf_service_set expected = {.count = 2, .names = 7, .definitions = 9};
+	const struct rf_service_set expected = {.count = 2, .names = 7};
 
 	(void)state;
 	b->services = expected;
 	assert_int_equal(rf_readiness_find_obstacle(b, &expected), RF_OBSTACLE_NONE);
-	b->services.definitions = 0; /* An earlier release reports only the number. */
+	b->services.names = 0; /* An earlier release reports only the number. */
 	assert_int_equal(rf_readiness_find_obstacle(b, &expected), RF_OBSTACLE_NONE);
-	b->services.definitions = 8;
+	b->services.names = 8;
 	assert_int_equal(rf_readiness_find_obstacle(b, &expected), RF_OBSTACLE_OTHER_SERVICE);
 	b->services.count = 1;
 	assert_int_equal(rf_readiness_find_obstacle(b, &expected), RF_OBSTACLE_NO_SERVICE);

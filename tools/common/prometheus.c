@@ -31,6 +31,7 @@ static const struct metric_family metric_families[RF_METRIC_COUNT] = {
 #define OF_v 'v'
 #define OF_n 'n'
 #define OF_k 'k'
+#define OF_s 's'
 #define FAMILY(id, name, kind, of, label, label2, help) \
 	[RF_METRIC_##id] = {name, KIND_##kind, OF_##of, label, label2, help},
 	RF_METRICS(FAMILY)
@@ -73,7 +74,7 @@ static void print_label(FILE *out, bool *first, const char *name, const char *by
 
 	if (!*name)
 		return;
-	snprintf(text, sizeof(text), "%s", bytes);
+	snprintf(text, sizeof(text), "%.*s", (int)sizeof(text) - 1, bytes);
 	rf_utf8_sanitize(text);
 	fprintf(out, "%s%s=\"", *first ? "{" : ",", name);
 	*first = false;
@@ -98,14 +99,16 @@ static bool print_labels(FILE *out, const struct metric_family *f,
 	char text[12];
 	bool first = true;
 
-	if (f->scope != 'd' && f->scope != 'v')
+	if (f->scope != 'd' && f->scope != 'v' && f->scope != 's')
 		print_label(out, &first, "area", rf_uuid_hex(r->area));
 	if (f->scope == 'p' || f->scope == 'n') {
 		snprintf(text, sizeof(text), "%u", r->node);
 		print_label(out, &first, "node", text);
 	}
-	if (f->scope == 'v' || f->scope == 'n')
+	if (f->scope == 'v' || f->scope == 'n' || f->scope == 's')
 		print_label(out, &first, "volume", r->volume);
+	if (f->scope == 's')
+		print_label(out, &first, "service", (const char *)r->bucket);
 	if (f->scope == 'k')
 		print_label(out, &first, "device", r->volume);
 	print_label(out, &first, f->label, r->label);

@@ -178,6 +178,19 @@ static void decode_volume(struct status_volume *v, const struct status_object *o
 	v->lease_left_ms = (int64_t)get_number(o, "lease_left_ms");
 }
 
+static void decode_service(struct status_service *s, const struct status_object *o)
+{
+	s->object = o;
+	COPY_TEXT(s->name, o, "service");
+	COPY_TEXT(s->volume, o, "on_volume");
+	COPY_TEXT(s->host, o, "host");
+	COPY_TEXT(s->detail, o, "detail");
+	s->state = get_number(o, "run_state") % RF_RUN_STATES;
+	s->problem = get_number(o, "run_problem") % RF_PROBLEMS;
+	s->wanted = (enum rf_wanted)get_number(o, "run_wanted");
+	s->serial = get_number(o, "serial");
+}
+
 static void decode_node(struct status_node *n, const struct status_object *o)
 {
 	n->object = o;
@@ -230,6 +243,8 @@ bool status_decode(struct control_status *s)
 			decode_area(APPEND(s->area, s->areas), o);
 		else if (o->kind == RF_STATUS_VOLUMES)
 			decode_volume(APPEND(s->volume, s->volumes), o);
+		else if (o->kind == RF_STATUS_SERVICES)
+			decode_service(APPEND(s->service, s->services), o);
 		else if (o->kind == RF_STATUS_NODES)
 			decode_node(APPEND(s->node, s->nodes), o);
 		else if (o->kind == RF_STATUS_DAMAGE)
@@ -238,6 +253,15 @@ bool status_decode(struct control_status *s)
 			decode_key(APPEND(s->key, s->keys), o);
 	}
 	return !s->is_invalid;
+}
+
+const struct status_service *control_find_service(const struct control_status *s,
+						  const char *name)
+{
+	for (unsigned i = 0; i < s->services; i++)
+		if (!strcmp(s->service[i].name, name))
+			return &s->service[i];
+	return NULL;
 }
 
 void control_status_free(struct control_status *s)
@@ -253,6 +277,7 @@ void control_status_free(struct control_status *s)
 	free(s->node);
 	free(s->damage);
 	free(s->key);
+	free(s->service);
 	free(s->standby);
 	memset(s, 0, sizeof(*s));
 }

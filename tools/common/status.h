@@ -9,6 +9,7 @@
 
 #include "daemon/lib/status/findings.h"
 #include "daemon/lib/status/status_keys.h"
+#include "ringfence/supervision.h"
 
 struct status_object {
 	enum rf_status_object
@@ -57,6 +58,17 @@ struct status_volume {
 	char trouble_cause[RF_METRIC_LABEL_BYTES], trouble[RF_CTL_TROUBLE_BYTES];
 };
 
+/* Describes a service as its leader has reported it. Without such a report, `state` is 0. */
+struct status_service {
+	const struct status_object *object;
+	char name[RF_NAME_BYTES], volume[RF_NAME_BYTES], host[RF_HOST_BYTES];
+	enum rf_run_state state;
+	enum rf_run_problem problem;
+	enum rf_wanted wanted;
+	uint64_t serial; /* The last request that the state reflects; 0 = none. */
+	char detail[RF_SUPERVISE_TEXT_BYTES];
+};
+
 struct status_node {
 	const struct status_object *object;
 	char host[RF_HOST_BYTES];
@@ -93,12 +105,8 @@ struct control_status {
 	struct status_node *node;
 	struct rf_damage *damage;
 	struct status_key *key;
-	/*
-	 * Lists the state of the systemd services on this host. The daemon does not report
-	 * them, so the caller gets the list from service_collect_reports().
-	 */
 	unsigned services;
-	struct service_report *service;
+	struct status_service *service;
 	/* `ringfence status` adds one element for each standby of each service. */
 	unsigned standbys;
 	struct standby_report {
@@ -115,6 +123,9 @@ bool status_decode(struct control_status *s);
  */
 const struct rf_status_value *status_find_value(const struct status_object *object,
 						const char *key);
+/* Returns the service with this name, or NULL. */
+const struct status_service *control_find_service(const struct control_status *s,
+						  const char *name);
 void control_status_free(struct control_status *s);
 
 #endif

@@ -16,16 +16,24 @@ enum rf_protection {
 	RF_PROTECTION_LEVELS
 };
 
-enum rf_service_status { RF_STATE_UP, RF_STATE_MOVING, RF_STATE_DOWN, RF_STATE_UNKNOWN };
+enum rf_service_status {
+	RF_STATE_UP,
+	RF_STATE_MOVING,
+	RF_STATE_DOWN,
+	RF_STATE_UNKNOWN,
+	RF_STATE_STOPPED
+};
 
 struct rf_verdict {
 	enum rf_service_status state;
 	char runs_on[RF_HOST_BYTES]; /* The serving host; "" unless the state is RF_STATE_UP. */
 	char failover[RF_CTL_TEXT_BYTES]; /* Why the leader has taken over; "" = no failover. */
+	/* What somebody has asked for, such as "moving", if that explains RF_STATE_MOVING. */
+	const char *planned;
 	enum rf_protection level;
 	uint32_t standby;                  /* ID of the node that would take over; 0 = none. */
 	char cause[RF_METRIC_LABEL_BYTES]; /* Name of the reason; "" if fully protected. */
-	char text[RF_CTL_TEXT_BYTES];
+	char text[640];
 };
 
 static inline const char *rf_protection_name(enum rf_protection level)
@@ -38,7 +46,7 @@ static inline const char *rf_protection_name(enum rf_protection level)
 
 static inline const char *rf_service_status_name(enum rf_service_status state)
 {
-	static const char *const names[] = {"up", "moving", "down", "unknown"};
+	static const char *const names[] = {"up", "moving", "down", "unknown", "stopped"};
 
 	return names[state];
 }

@@ -21,6 +21,8 @@
 #define LEADER_REPLY_MS 10000
 /* The reports of two hosts arrive at different times, so a brief verdict may be outdated. */
 #define VERDICT_SETTLE_MS 3000
+/* A volume whose service has failed leaves its host within this time, if it can. */
+#define RETURN_MS 15000
 
 static const char *wanted_host, *reason, *step, *config_path = RF_CONFIG_PATH;
 static uint32_t timeout_ms = SERVICE_START_MS;
@@ -44,7 +46,6 @@ static const struct opt opts[] = {
 struct move_host {
 	char name[RF_CONFIG_PATH_BYTES];
 	uint32_t node;
-	bool is_local;
 };
 
 struct move_plan {
@@ -52,17 +53,17 @@ struct move_plan {
 	struct status_volume volume;
 	struct move_host from, to;
 	enum { STOP_UNKNOWN, STOP_CLEAN, STOP_UNCLEAN } stop_result;
-	bool is_verified; /* The command has seen the services run. */
+	bool is_verified;  /* The command has seen the services run. */
+	bool is_stopped;   /* All services are stopped on purpose. */
+	char failure[640]; /* The last problem of a service on the next leader, or "". */
 };
 
 static struct rf_config move_config;
 
 static int find_moved_volume(const struct control_status *s, struct move_plan *p)
 {
-	static struct service service;
-	const char *volume = is_valid_name(p->name) && !service_load(&service, p->name)
-				     ? service.volume
-				     : p->name;
+	const struct status_service *service = control_find_service(s, p->name);
+	const char *volume = service ? service->volume : p->name;
 
 	/* Other hosts pass the volume's name, so a volume takes precedence over a service. */
 	for (unsigned i = 0; i < s->volumes; i++)
@@ -85,7 +86,7 @@ static int find_moved_volume(const struct control_status *s, struct move_plan *p
 static struct move_host describe_move_host(const struct control_status *s, uint32_t area,
 					   uint32_t node)
 {
-	struct move_host host = {"", node, node == s->area[area].node};
+	struct move_host host = {"", node};
 
 	for (const struct status_node *n = s->node; n < s->node + s->nodes; n++)
 		if (n->area == area && n->node == node)
@@ -221,29 +222,49 @@ static int await_next_leader(const struct move_plan *p)
 		p->from.name, p->volume.name, row.owner_host, p->to.name);
 }
 
-/*
- * Interprets the verdict on the next leader, which was last `moving` at `*settling_ms`.
- * Returns an exit code, or -1 if the command must continue to wait.
- */
-static int judge_remote_start(struct move_plan *p, const struct control_status *s,
-			      long long *settling_ms)
+/* Stores the problem of a service on the next leader. Returns true while that host retries. */
+static bool follow_failure(struct move_plan *p, const struct control_status *s)
 {
-	const struct status_volume *v = control_find_volume(s, p->volume.name);
-	const char *state = v ? status_find_value(v->object, "service_state")->text : "";
+	bool is_retrying = false;
 
-	if (v && v->has_leader && v->owner != p->to.node)
-		return fail(
-			RF_EXIT_NO,
-			"%s did not start on %s, and %s now leads the volume. Run `ringfence "
-			"status` and `ringfence history` to find the cause.",
-			p->name, p->to.name, v->owner_host);
-	p->is_verified = !strcmp(state, "up");
-	if (p->is_verified)
-		return 0;
-	if (!v || !strcmp(state, "moving"))
+	for (const struct status_service *v = s->service; v < s->service + s->services; v++) {
+		if (strcmp(v->volume, p->volume.name) || !v->problem)
+			continue;
+		is_retrying |= v->state != RF_RUN_FAILED;
+		if (s->volume->owner == p->to.node)
+			snprintf(p->failure, sizeof(p->failure), "%s",
+				 *v->detail ? v->detail
+					    : status_find_value(v->object, "protection_text")
+						      ->text);
+	}
+	return is_retrying;
+}
+
+/*
+ * Interprets the verdict on the volume, which was last changing at `*settling_ms`. After a
+ * failed start, the wait follows the services back. Returns an exit code, or -1 to continue.
+ */
+static int judge_start(struct move_plan *p, const struct control_status *s,
+		       long long *settling_ms)
+{
+	const struct status_volume *v = s->volume;
+	const char *state = status_find_value(v->object, "service_state")->text;
+	const bool is_up = !strcmp(state, "up") || !strcmp(state, "stopped");
+	const bool is_retrying = follow_failure(p, s);
+
+	if (is_retrying || !strcmp(state, "moving"))
 		*settling_ms = rf_boot_ms();
-	if (!v || rf_boot_ms() - *settling_ms < VERDICT_SETTLE_MS)
+	if (!is_up &&
+	    rf_boot_ms() - *settling_ms < (*p->failure ? RETURN_MS : VERDICT_SETTLE_MS))
 		return -1;
+	if (v->has_leader && v->owner != p->to.node)
+		return fail(RF_EXIT_NO, "%s did not start on %s, and %s %s. %s", p->name,
+			    p->to.name, is_up ? "now runs on" : "does not run on",
+			    v->owner_host,
+			    *p->failure ? p->failure
+					: "Run `ringfence history` to find the cause.");
+	p->is_verified = is_up;
+	p->is_stopped = !strcmp(state, "stopped");
 	return strcmp(state, "down")
 		       ? 0
 		       : fail(RF_EXIT_NO, "%s did not start on %s. %s", p->name, p->to.name,
@@ -257,8 +278,8 @@ static int await_start(struct move_plan *p)
 
 	for (;; tool_sleep_ms(POLL_MS)) {
 		struct control_status s = {0};
-		const int rc =
-			control_get_status(&s) ?: judge_remote_start(p, &s, &settling_ms);
+		const int rc = control_volume_status(p->volume.name, &s)
+				       ?: judge_start(p, &s, &settling_ms);
 
 		control_status_free(&s);
 		if (rc >= 0)
@@ -291,6 +312,10 @@ static void print_move_result(const struct move_plan *p, long long took_ms)
 		return;
 	if (p->from.node == p->to.node)
 		printf("%s is already on %s.\n", p->name, p->to.name);
+	else if (p->is_stopped)
+		printf("%s has moved from %s to %s, and stays stopped until `ringfence "
+		       "start`.\n",
+		       p->name, p->from.name, p->to.name);
 	else if (p->is_verified)
 		printf("%s runs on %s. The move from %s took %.1f s.\n", p->name, p->to.name,
 		       p->from.name, (double)took_ms / 1000);
@@ -314,9 +339,7 @@ static int execute_move(struct move_plan *p)
 	if (!rc && !step) {
 		note("%s now leads %s. Waiting for the services to start.", p->to.name,
 		     p->volume.name);
-		rc = p->to.is_local ? service_await_volume(p->volume.name, timeout_ms)
-				    : await_start(p);
-		p->is_verified |= p->to.is_local;
+		rc = await_start(p);
 	}
 	if (!rc)
 		print_move_result(p, rf_boot_ms() - start_ms);

@@ -467,7 +467,7 @@ static int start_service_target(void)
 	if (!rc)
 		rc = host_run_step(hosts_local(), "start the service",
 				   HOST_ARGV("systemctl", "start", "--no-block", target_unit));
-	rc = rc ?: service_await_running(&wanted, rf_boot_ms() + SERVICE_START_MS);
+	rc = rc ?: service_await_running(wanted.name, rf_boot_ms() + SERVICE_START_MS);
 	outcome.is_running = !rc;
 	if (!rc && !is_local)
 		service_await_verdict(wanted.volume);

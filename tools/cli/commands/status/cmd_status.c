@@ -17,7 +17,6 @@
 #include "daemon/lib/format/last_run.h"
 #include "daemon/lib/status/fault_table.h"
 #include "tools/cli/output.h"
-#include "tools/cli/lib/service/report.h"
 #include "tools/cli/lib/status/status_json.h"
 #include "tools/common/tool.h"
 #include "verdict_lines.h"
@@ -184,10 +183,15 @@ static void print_fence_notes(const struct status_volume *v)
 		printf("%s: %s\n", v->name, v->weakest);
 }
 
-static void print_service_note(const struct service_report *r)
+/* The verdict has the state in the cluster, so this line only describes this host. */
+static void print_service_note(const struct status_service *service)
 {
-	printf("%s: service %s: %s%s%s%s%s\n", r->volume, r->name, r->state,
-	       r->unit[0] ? ": " : "", r->unit, r->text[0] ? ": " : "", r->text);
+	const char *unit = status_find_value(service->object, "unit")->text,
+		   *text = status_find_value(service->object, "text")->text;
+
+	printf("%s: service %s: %s%s%s%s%s\n", service->volume, service->name,
+	       status_find_value(service->object, "state")->text, *unit ? ": " : "", unit,
+	       *text ? ": " : "", text);
 }
 
 static void print_standby_note(const struct standby_report *r)
@@ -279,32 +283,47 @@ static bool all_volumes_have_leader(const struct control_status *s)
 	return true;
 }
 
-static void add_standby_reports(struct control_status *s, const struct service_report *service)
+/* Returns the Unix time in ms at which a host last ran a service, or 0. */
+static int64_t find_last_run(const struct control_status *s,
+			     const struct status_service *service, uint32_t host_id)
+{
+	char path[sizeof(RF_LAST_RUN_PATH) + RF_NAME_BYTES + 8];
+	unsigned siblings = 0;
+	struct stat st;
+
+	snprintf(path, sizeof(path), RF_LAST_RUN_PATH, service->volume,
+		 rf_last_run_service_id(host_id, service->name));
+	if (!stat(path, &st))
+		return st.st_mtime * 1000LL;
+	/* A record of release 0.4.0 does not tell which of several services has run. */
+	for (unsigned i = 0; i < s->services; i++)
+		siblings += !strcmp(s->service[i].volume, service->volume);
+	snprintf(path, sizeof(path), RF_LAST_RUN_PATH, service->volume, host_id);
+	return siblings == 1 && !stat(path, &st) ? st.st_mtime * 1000LL : 0;
+}
+
+static void add_standby_reports(struct control_status *s, const struct status_service *service)
 {
 	const struct status_volume *v = control_find_volume(s, service->volume);
-	char path[sizeof(RF_LAST_RUN_PATH) + RF_NAME_BYTES + 8];
-	struct stat st;
 
 	for (const struct status_node *n = s->node; v && n < s->node + s->nodes; n++) {
 		if (n->area != v->area || n->node == v->owner || n->state != RF_SLOT_JOINED ||
 		    n->is_silent)
 			continue;
-		snprintf(path, sizeof(path), RF_LAST_RUN_PATH, v->name,
-			 rf_last_run_id(s->area[v->area].cluster_uuid, n->host));
 		s->standby = check_alloc(
 			reallocarray(s->standby, s->standbys + 1, sizeof(*s->standby)));
 		s->standby[s->standbys++] = (struct standby_report){
-			service->name, n->host, stat(path, &st) ? 0 : st.st_mtime * 1000LL};
+			service->name, n->host,
+			find_last_run(s, service,
+				      rf_last_run_id(s->area[v->area].cluster_uuid, n->host))};
 	}
 }
 
-/* Query the daemon and the services. Return an exit code. The caller frees s->service. */
+/* Query the daemon, and add the standbys of each service. Return an exit code. */
 static int collect_status(struct control_status *s)
 {
 	int rc = control_get_status(s);
 
-	if (!rc)
-		s->service = service_collect_reports(&s->services);
 	for (unsigned i = 0; !rc && i < s->services; i++)
 		add_standby_reports(s, &s->service[i]);
 	return rc;
@@ -328,7 +347,6 @@ static enum plugin_state run_as_plugin(void)
 		puts("UNKNOWN: Failed to query ringfenced on this host. Run `ringfence "
 		     "status`.");
 	}
-	free(s.service);
 	control_status_free(&s);
 	return state;
 }
@@ -340,7 +358,6 @@ static int query_and_print_status(bool *has_leaders)
 
 	if (!rc)
 		print_status(&s);
-	free(s.service);
 	*has_leaders = all_volumes_have_leader(&s);
 	control_status_free(&s);
 	return rc;

@@ -4,12 +4,13 @@
 
 #include "await.h"
 #include "daemon/lib/sys/clock.h"
-#include "daemon/service/service_state.h"
 #include "tools/common/control_client.h"
 #include "tools/common/tool.h"
 
 #define POLL_MS 250
-#define BUS_TIMEOUT_MS 5000
+#define SERVICE_POLL_MS 50
+/* The supervisor may need this time to notice a change that repairs a failed service. */
+#define FAILURE_SETTLE_MS 3000
 /* The limit applies if the cause persists, for example because another service is stopped. */
 #define VERDICT_TIMEOUT_MS 5000
 
@@ -33,78 +34,73 @@ int service_await_leader(const char *volume, long long until_ms, struct status_v
 	return rc;
 }
 
-static enum rf_service_state query_service_once(const struct service *s, char *text)
-{
-	sd_bus *bus = NULL;
-	enum rf_service_state state = rf_bus_connect(&bus, RF_BUS_DIRECT, BUS_TIMEOUT_MS)
-					      ? rf_service_query(bus, s, text)
-					      : RF_SERVICE_UNKNOWN;
+struct service_wait {
+	char host[RF_HOST_BYTES]; /* The first leader that has reported the service, or "". */
+	char cause[RF_SUPERVISE_TEXT_BYTES];
+	long long start_ms;
+};
 
-	rf_bus_close(&bus);
-	return state;
+/* Returns an exit code, or -1 if the wait must continue. */
+static int judge_service_start(struct service_wait *w, const struct status_service *s)
+{
+	if (!s || !s->state)
+		return -1;
+	if (*w->host && *s->host && strcmp(w->host, s->host))
+		return fail(RF_EXIT_NO,
+			    "Service %s did not start on %s, and %s now leads volume %s. %s",
+			    s->name, w->host, s->host, s->volume,
+			    *w->cause ? w->cause
+				      : "Run `ringfence history` to find the cause.");
+	if (*s->host)
+		strcpy(w->host, s->host);
+	if (s->problem)
+		strcpy(w->cause, s->detail);
+	if (s->state == RF_RUN_FAILED && rf_boot_ms() - w->start_ms >= FAILURE_SETTLE_MS)
+		return fail(RF_EXIT_NO, "%s",
+			    status_find_value(s->object, "protection_text")->text);
+	return s->state == RF_RUN_RUNNING || s->state == RF_RUN_STOPPED ? 0 : -1;
 }
 
-int service_await_running(const struct service *s, long long until_ms)
+int service_await_running(const char *name, long long until_ms)
 {
-	enum rf_service_state previous = RF_SERVICE_UNKNOWN;
+	struct service_wait w = {.start_ms = rf_boot_ms()};
 	struct progress progress = progress_begin(0);
-	char text[RF_SERVICE_TEXT_BYTES] = "";
-	struct status_volume row;
-	int rc;
 
-	while (!(rc = control_get_volume(s->volume, &row))) {
-		enum rf_service_state state = query_service_once(s, text);
+	for (;; tool_sleep_ms(SERVICE_POLL_MS)) {
+		struct control_status s = {0};
+		const int rc =
+			control_get_status(&s)
+				?: judge_service_start(&w, control_find_service(&s, name));
 
-		/* Require the same state twice, to notice a program that exits immediately. */
-		if (state == previous && state == RF_SERVICE_RUNNING)
-			break;
-		if (state == previous &&
-		    (state == RF_SERVICE_FAILED || state == RF_SERVICE_DEGRADED))
-			return fail(RF_EXIT_NO, "%s", text);
-		if (row.role != RF_ROLE_ACTIVE)
-			return fail(RF_EXIT_NO,
-				    "Service %s did not start, because this host no longer "
-				    "leads volume %s. Run `ringfence status`.",
-				    s->name, s->volume);
+		control_status_free(&s);
+		if (rc >= 0)
+			return rc;
 		if (rf_boot_ms() >= until_ms)
 			return fail(RF_EXIT_TIMED_OUT,
 				    "Timed out while waiting for service %s to start. Run "
 				    "`ringfence status` to follow its progress.",
-				    s->name);
-		previous = state;
-		progress_note(&progress, "service %s to start", s->name);
-		tool_sleep_ms(POLL_MS);
+				    name);
+		progress_note(&progress, "service %s to start", name);
 	}
-	return rc;
-}
-
-struct service_wait {
-	const char *volume;
-	long long until_ms;
-	int rc;
-};
-
-static void await_volume_service(const struct service *s, void *ctx)
-{
-	struct service_wait *w = ctx;
-
-	if (!w->rc && !strcmp(s->volume, w->volume))
-		w->rc = service_await_running(s, w->until_ms);
 }
 
 int service_await_volume(const char *volume, uint32_t timeout_ms)
 {
-	struct service_wait w = {volume, rf_boot_ms() + timeout_ms, 0};
+	const long long until_ms = rf_boot_ms() + timeout_ms;
+	struct control_status s = {0};
 	struct status_volume row;
+	int rc = service_await_leader(volume, until_ms, &row);
 
-	w.rc = service_await_leader(volume, w.until_ms, &row);
-	if (!w.rc && row.role != RF_ROLE_ACTIVE)
+	if (!rc && row.role != RF_ROLE_ACTIVE)
 		return fail(RF_EXIT_NO,
 			    "Volume %s is now led by %s instead of this host. Run `ringfence "
 			    "status` and `ringfence history` on this host to find the cause.",
 			    volume, row.owner_host);
-	service_for_each(await_volume_service, &w);
-	return w.rc;
+	rc = rc ?: control_volume_status(volume, &s);
+	for (unsigned i = 0; !rc && i < s.services; i++)
+		rc = service_await_running(s.service[i].name, until_ms);
+	control_status_free(&s);
+	return rc;
 }
 
 /* Returns true if the volume is unprotected for a cause that a setup or a move has removed. */
@@ -114,7 +110,8 @@ static bool is_verdict_outdated(const struct control_status *s)
 
 	return !strcmp(cause, "service-down") || !strcmp(cause, "no-service") ||
 	       !strcmp(cause, "other-service") || !strcmp(cause, "leader-change") ||
-	       !strcmp(cause, "no-leader");
+	       !strcmp(cause, "no-leader") || !strcmp(cause, "no-rehearsal") ||
+	       !strcmp(cause, "still-stopping");
 }
 
 void service_await_verdict(const char *volume)

@@ -12,13 +12,16 @@
 /* Waits until another host leads the volume or this host is its active leader. Returns an exit
  * code. */
 int service_await_leader(const char *volume, long long until_ms, struct status_volume *row);
-/* Waits until all units of a service are active on this leader. Returns an exit code. */
-int service_await_running(const struct service *s, long long until_ms);
+/*
+ * Waits until the leader, which may be another host, runs a service or keeps it stopped on
+ * purpose. Fails if the service fails or loses its leader. Returns an exit code.
+ */
+int service_await_running(const char *name, long long until_ms);
 /* Waits until this host leads the volume and all its services run. Returns an exit code. */
 int service_await_volume(const char *volume, uint32_t timeout_ms);
 /*
- * Waits a few seconds at most until the local daemon knows that the services of a volume run.
- * The daemons poll systemd, so `ringfence status` would otherwise still report an outage.
+ * Waits a few seconds at most until the local daemon knows that all hosts have the services of
+ * a volume, so that `ringfence status` does not report the past state.
  */
 void service_await_verdict(const char *volume);
 

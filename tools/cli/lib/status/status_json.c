@@ -11,13 +11,11 @@
 #include "status_json.h"
 #include "tools/cli/names.h"
 #include "tools/cli/output.h"
-#include "tools/cli/lib/service/report.h"
 
 /* The C type of `row` in the TOOL_KEY rows of status_keys.def, for each kind of object. */
 #define ROW_ROOT void
 #define ROW_DAEMON void
 #define ROW_VOLUMES void
-#define ROW_SERVICES struct service_report
 #define ROW_STANDBYS struct standby_report
 #define ROW_EVENT struct rf_ctl_event
 
@@ -50,10 +48,6 @@ static void add_list_elements(struct json_object *array, enum rf_status_object l
 	const struct control_status *s = parent->status;
 	struct object_source element = {.object = list, .status = s};
 
-	for (unsigned i = 0; list == RF_STATUS_SERVICES && i < s->services; i++) {
-		element.row = &s->service[i];
-		add_table_keys(out_row(array), &element);
-	}
 	for (unsigned i = 0; list == RF_STATUS_STANDBYS && i < s->standbys; i++) {
 		element.row = &s->standby[i];
 		add_table_keys(out_row(array), &element);
