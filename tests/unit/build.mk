@@ -7,8 +7,8 @@ rf_unit_archives_lib := $(RF_LIB)
 rf_unit_archives_core := librf-core librf-format
 rf_unit_archives_daemon := librf-daemon librf-core libringfence $(RF_LIB)
 rf_unit_archives_fencer := librf-fencer $(RF_LIB)
-rf_unit_archives_cli := librf-cli librf-tools libringfence $(RF_LIB)
-rf_unit_archives_status := librf-cli librf-tools librf-daemon librf-core libringfence $(RF_LIB)
+rf_unit_archives_cli := librf-cli librf-tools librf-steps libringfence $(RF_LIB)
+rf_unit_archives_status := librf-cli librf-tools librf-steps librf-daemon librf-core libringfence $(RF_LIB)
 rf_unit_archives_library := libringfence
 rf_unit_archives_lvm := librf-lvm $(RF_LIB)
 
@@ -129,7 +129,7 @@ $(call rf_unit_test,cli,test_cli.c)
 $(call rf_unit_test,cli,test_placement.c)
 $(call rf_unit_test,status,test_status_json.c)
 $(call rf_unit_test,cli,test_device_stack.c)
-$(call rf_unit_test,cli,test_service_files.c)
+$(call rf_unit_test,lib,test_attachments.c)
 $(call rf_unit_test,cli,test_locate.c area_fixture.c)
 $(call rf_unit_test,cli,test_area_open.c area_fixture.c)
 $(B)/tests/locate $(B)/tests/area-open: private LDLIBS += -Wl,--wrap=pread,--wrap=fstat,--wrap=ioctl

@@ -112,8 +112,8 @@ related_units() {
 		printf "%s\n" [Service] "ExecStart=/bin/ls /srv/database /old/srv/data" >other.service
 		systemctl daemon-reload'
 	run "$HOST" 0 'also starts other.service, which does not move' setup service data --mount /srv/data --unit main --local --dry-run
-	expect_output 'starts argument.service, so both units run only on the leader'
-	expect_output 'starts variable.service, so both units run only on the leader'
+	expect_output 'starts argument.service, so argument.service runs only on the leader'
+	expect_output 'starts variable.service, so variable.service runs only on the leader'
 }
 
 # The leadership moves during the copy. No host may then serve the filesystem.
@@ -137,7 +137,7 @@ interrupted_copy() {
 	expect_exit 1 on "$OTHER" findmnt /srv/data
 	# The local files are still the only data, so a removal returns to them.
 	run "$HOST" 0 '^remove' setup --remove data --local --restart
-	expect_exit 0 on "$HOST" sh -ec 'systemctl enable app.socket suite; systemctl start app; test -e /srv/data/file'
+	expect_exit 0 on "$HOST" sh -ec 'systemctl start app; test -e /srv/data/file'
 	run "$HOST" 0 . "${data[@]}" --replace-local --local --no-start
 	run "$HOST" 0 'doctor --test-failover' "${data[@]}" --copy
 	# The start has failed on the other host, which counts as a standby again after a success.
@@ -146,8 +146,8 @@ interrupted_copy() {
 	run "$HOST" 0 'runs on' move data
 	runs_on "$HOST"
 	expect_exit 1 on "$HOST" test -e /srv/data/partial
-	expect_exit 1 on "$HOST" systemctl is-enabled suite app.socket
-	expect_exit 0 on "$OTHER" grep -x "owner app 70$HOST" /etc/ringfence/services/data
+	expect_exit 0 on "$HOST" systemctl is-enabled suite app.socket
+	expect_exit 0 on "$OTHER" grep -x "id = user:app:70$HOST" /etc/ringfence/services/data.conf
 }
 
 repetition() {
@@ -165,7 +165,7 @@ repetition() {
 }
 
 print_units() {
-	on "$1" sh -c 'cd /etc/ringfence/services; sort data; grep ^/etc/systemd data | xargs cat'
+	on "$1" sh -c 'cat /etc/ringfence/services/data.conf /etc/systemd/system/*.d/ringfence-data.conf'
 }
 
 broken_socket() {
@@ -259,7 +259,7 @@ crash_behind_umbrella() {
 
 removal() {
 	local n
-	run "$HOST" 107 'add --drop-mount' setup service data --unit suite --restart --force
+	run "$HOST" 107 'add --drop-mount' setup service data --mount '' --restart --force
 	run "$HOST" 0 'app.service starts only while its data is mounted' setup --remove data --restart
 	for n in 1 2; do
 		expect_exit 1 on $n systemctl start app

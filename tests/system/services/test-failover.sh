@@ -25,7 +25,7 @@ prepare_host() {
 	on "$1" sh -c 'cat >/lib/systemd/system/app.service' <<-'END'
 		[Service]
 		ExecStartPre=test ! -e /run/broken
-		ExecStart=sh -c 'test -e /run/local-data || cd /srv/data; exec sleep infinity'
+		ExecStart=sh -c 'test -e /run/local-data || cd /srv/data; exec python3 -m http.server -b $$(cat /run/listen || echo 0.0.0.0) 8080'
 		ExecStop=sh -c 'touch /run/stopping; while [ -e /run/hold ]; do sleep 0.1; done; rm /run/stopping'
 	END
 }
@@ -76,7 +76,7 @@ refusals() {
 	must 30 "the standby has joined" status_says "$HOST" '\. Protected'
 	expect_exit 107 on "$HOST" "${command[@]}" --yes
 	printed 'has no service'
-	expect_exit 0 on "$HOST" ringfence setup service data --mkfs ext4 --mount /srv/data --unit app
+	expect_exit 0 on "$HOST" ringfence setup service data --mkfs ext4 --mount /srv/data --address 192.0.2.20/24 --unit app
 	write_unsynced
 	expect_exit 0 on "$OTHER" ringfence pause
 	must 30 "the leader sees the pause" status_says "$HOST" 'is paused'
@@ -85,6 +85,17 @@ refusals() {
 	recovers "$HOST"
 	expect_exit 64 on "$HOST" "${command[@]}" </dev/null
 	printed 'Expected outage: 3\.'
+	expect_exit 105 on "$HOST" "${command[@]}" --service other --yes
+	expect_exit 64 on "$HOST" ringfence doctor --service data
+	expect_exit 0 on "$HOST" ringfence stop data
+	expect_exit 75 on "$OTHER" "${command[@]}" --service data --yes
+	expect_exit 0 on "$HOST" ringfence start data
+	recovers "$HOST"
+	expect_exit 0 on "$HOST" sh -ec 'mkdir /run/export; mount --bind /srv/data /run/export'
+	expect_exit 107 on "$OTHER" "${command[@]}" --yes
+	printed '/run/export is a bind mount of /srv/data'
+	printed 'Nothing was stopped'
+	expect_exit 0 on "$HOST" umount /run/export
 }
 
 local_data() {
@@ -95,11 +106,23 @@ local_data() {
 	recovers "$HOST"
 }
 
+# The server runs on the standby, but no client can reach it there.
+closed_port() {
+	on "$OTHER" sh -c 'echo 127.0.0.1 >/run/listen'
+	expect_exit 1 on "$HOST" "${command[@]}" --service data --yes
+	printed 'Service data: .*8080'
+	on "$OTHER" rm /run/listen
+	recovers "$HOST"
+}
+
 success() {
 	local n start=$EPOCHSECONDS
 	expect "the status invents a run" status_says "$HOST" "^standby machine$OTHER: .* no record"
 	expect_exit 0 on "$HOST" sh -c "${command[*]} --yes --json >/run/report"
+	printed "Service data on ${names[OTHER]} replies at 192.0.2.20"
 	on "$HOST" cat /run/report
+	expect_exit 0 on "$HOST" ringfence history
+	printed 'failover.test'
 	expect_exit 0 on "$HOST" jq -en 'input | .result == "passed" and ([.hosts[].rounds[]] | length == 1 and (.[0] |
 		.volumes[0].excluded_by == "aborted" and .volumes[0].suspect_us > 2900000 and
 		.start_ms > 0 and .outage_ms > .takeover_ms))' /run/report
@@ -172,7 +195,7 @@ broken_standby() {
 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --in-flight 5s --slot-timeout 5s
 prepare_host 1
 prepare_host 2
-for step in refusals success local_data killed_command killed_during_stop killed_during_hang lost_ssh no_takeover broken_standby; do
+for step in refusals success local_data closed_port killed_command killed_during_stop killed_during_hang lost_ssh no_takeover broken_standby; do
 	$step
 	say "$SECONDS s: $step"
 done

@@ -23,6 +23,7 @@
 #define LIMIT_MS 60000u
 
 static const char *config_path = RF_CONFIG_PATH, *spare_lun;
+static const char *tested_service;
 static bool tests_failover, yes;
 /*
  * The state of `ringfence doctor` is a static variable because it is too large for the stack.
@@ -38,6 +39,8 @@ static const struct opt opts[] = {
 	{"test-failover", NULL,
 	 "Test a real failover to each standby, which interrupts the services", OPT_FLAG,
 	 &tests_failover, NULL},
+	{"service", "NAME", "Test the failover of only this service", OPT_TEXT, &tested_service,
+	 NULL},
 	{"yes", NULL, "Run the failover test without asking for confirmation", OPT_FLAG, &yes,
 	 NULL},
 	{HOSTS_OPT_SSH},
@@ -266,10 +269,8 @@ static int run_doctor_checks(int argc, char **argv)
 	doctor_check_network(&doctor);
 	worker_set_activity("firewall", "querying the firewall");
 	doctor_check_firewall(&doctor);
-	worker_set_activity("selinux", "checking the labels of the mount points");
-	doctor_check_labels();
-	worker_set_activity("services", "reading the scripts of the services");
-	doctor_check_services();
+	worker_set_activity("services", "checking the mount points of the services");
+	doctor_check_services(&doctor);
 	worker_set_activity("host",
 			    "doctor was checking this host's kernel modules and watchdog");
 	doctor_check_host(&doctor);
@@ -289,7 +290,7 @@ static int run_failover_test(void)
 	if (hosts_load_config(&doctor.config, config_path))
 		return RF_EXIT_CONFIG;
 	return step ? failover_run_step(&doctor.config, step)
-		    : failover_run_test(&doctor.config, yes);
+		    : failover_run_test(&doctor.config, tested_service, yes);
 }
 
 static int run_doctor(int argc, char **argv)
@@ -298,6 +299,8 @@ static int run_doctor(int argc, char **argv)
 		out_begin();
 	if (tests_failover)
 		return run_failover_test();
+	if (tested_service)
+		return fail(RF_EXIT_USAGE, "--service requires --test-failover.");
 	if (spare_lun)
 		return check_config_and_keys(&doctor)
 			       ? doctor_test_array(&doctor.config, spare_lun)

@@ -49,10 +49,8 @@ void doctor_check_pools(struct doctor *d);
 void doctor_check_network(struct doctor *d);
 /* Names the firewall that may drop heartbeats. Call this after doctor_check_network(). */
 void doctor_check_firewall(const struct doctor *d);
-/* Checks the mount points of the services if SELinux is enabled. */
-void doctor_check_labels(void);
-/* Warns if another release has generated the services of this host. */
-void doctor_check_services(void);
+/* Checks the files of the services, foreign mounts, and the SELinux labels of the mounts. */
+void doctor_check_services(const struct doctor *d);
 /*
  * Checks the dm-ringfence kernel module, the watchdog, and the daemon's memory locking and
  * real-time priority.

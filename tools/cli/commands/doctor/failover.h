@@ -10,12 +10,17 @@
 #include "tools/cli/lib/checks/array_test.h"
 #include "tools/cli/lib/hosts/remote.h"
 #include "tools/cli/output.h"
+#include "tools/common/status.h"
 
 /* This environment variable selects a step. A step is not safe outside the test. */
 #define FAILOVER_STEP_VARIABLE "RINGFENCE_FAILOVER_STEP"
 
-int failover_run_test(const struct rf_config *config, bool yes);
-/* Runs a step and prints its reply, in which the key "status" holds its exit code. */
+/* Tests all services, or only the volume of `service` unless that is NULL. */
+int failover_run_test(const struct rf_config *config, const char *service, bool yes);
+/*
+ * Runs a step and prints its reply, in which the key "status" holds its exit code. The steps
+ * plan, verify and probe read a JSON object from standard input.
+ */
 int failover_run_step(const struct rf_config *config, const char *step);
 
 /*
@@ -30,6 +35,21 @@ uint32_t failover_describe_devices(struct json_object *devices, const struct rf_
  */
 int failover_check_paths(struct json_object *paths, const struct rf_config_volume *v,
 			 const char *device);
+
+/*
+ * Checks the mounts and data directories of the services of a volume on this host. On its
+ * leader, adds a description of each running service to `services`.
+ */
+int failover_plan_services(struct json_object *services, const struct rf_config *config,
+			   const struct control_status *status, const struct status_volume *v);
+/* Checks where the services that an old leader has described keep their data on this host. */
+int failover_verify_services(struct json_object *services);
+/*
+ * Connects to the addresses of such services on the leader that `request` names. Returns them
+ * in the key "services" of `reply`. With "is_first", drops the ports that this host cannot
+ * reach.
+ */
+int failover_probe_services(struct json_object *reply, struct json_object *request);
 
 /* Combines two exit codes. A failure takes precedence over an inconclusive result. */
 static inline int failover_get_worse(int a, int b)

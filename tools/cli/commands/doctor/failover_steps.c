@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Implements the steps of the failover test that act on one host. A daemon hangs as a whole, so
- * each step concerns all volumes that the host leads.
+ * a hang concerns all volumes that the host leads.
  */
 #include <argz.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 #include "daemon/lib/format/fence_caps.h"
+#include "daemon/service/checks/probe.h"
 #include "daemon/service/stop/units.h"
 #include "daemon/service/stop/writeback.h"
 #include "daemon/lib/sys/clock.h"
@@ -22,6 +23,8 @@
 #include "tools/cli/lib/history/history.h"
 #include "tools/cli/outages.h"
 #include "tools/cli/lib/service/await.h"
+#include "tools/cli/lib/service/request.h"
+#include "tools/cli/lib/service/systemctl.h"
 #include "tools/cli/lib/status/status_json.h"
 
 #define POLL_MS 50
@@ -51,28 +54,21 @@ static const struct rf_config_volume *get_volume_config(const struct status_volu
 	return &local.config->volume[rf_config_find_volume(local.config, v->name)];
 }
 
-struct service_starts {
-	const char *volume;
-	unsigned services;
-	uint64_t last_us; /* CLOCK_MONOTONIC at the last start of a unit; UINT64_MAX = unknown.
-			   */
-};
-
-static void add_service_start(const struct service *s, void *ctx)
+static bool has_service(const struct status_volume *v)
 {
-	struct unit_state unit[SERVICE_FILES_MAX] = {0};
-	struct service_starts *starts = ctx;
-	unsigned units = 0;
+	for (unsigned i = 0; i < local.status.services; i++)
+		if (!strcmp(local.status.service[i].volume, v->name))
+			return true;
+	return false;
+}
 
-	if (strcmp(s->volume, starts->volume))
-		return;
-	starts->services++;
-	for (unsigned i = 0; i < s->files; i++)
-		units += service_file_unit(&s->file[i], unit[units].name);
-	if (!systemd_query_units(unit, units, SYSTEMD_TIMEOUT_S))
-		starts->last_us = UINT64_MAX;
-	for (unsigned i = 0; i < units; i++)
-		starts->last_us = MAX(starts->last_us, unit[i].changed_us);
+static int check_protected(const struct status_volume *v)
+{
+	if (status_find_value(v->object, "standby")->is_known ||
+	    !strcmp(status_find_value(v->object, "protection_cause")->text, "unenforced"))
+		return 0;
+	return fail(RF_EXIT_AGAIN, "Volume %s is not protected: %s", v->name,
+		    status_find_value(v->object, "protection_text")->text);
 }
 
 /* Checks that a hang of this leader would cut off no program, and would cause a failover. */
@@ -80,10 +76,8 @@ static int check_may_hang(const struct status_volume *v)
 {
 	const struct control_status *s = &local.status;
 	struct unit_state daemon = {.name = "ringfenced.service"};
-	struct service_starts starts = {.volume = v->name};
 
-	service_for_each(add_service_start, &starts);
-	if (!starts.services)
+	if (!has_service(v))
 		return fail(RF_EXIT_UNSAFE,
 			    "Volume %s has no service, so the test cannot stop its users "
 			    "cleanly. Run `ringfence setup service` first.",
@@ -104,15 +98,30 @@ static int check_may_hang(const struct status_volume *v)
 				    "This host could lose its locks in pool %s while "
 				    "ringfenced hangs. Release them first.",
 				    pool->name);
-	if (!status_find_value(v->object, "standby")->is_known &&
-	    strcmp(status_find_value(v->object, "protection_cause")->text, "unenforced"))
-		return fail(RF_EXIT_AGAIN, "Volume %s is not protected: %s", v->name,
-			    status_find_value(v->object, "protection_text")->text);
-	return 0;
+	return check_protected(v);
 }
 
-static int run_plan_step(struct json_object *doc)
+/* Returns true if the test covers a volume. `selected` is the volume of --service, or "". */
+static bool is_selected(const struct status_volume *v, const char *selected)
 {
+	const struct status_volume *w = control_find_volume(&local.status, selected);
+
+	return !*selected || v == w || control_is_same_group(v, w);
+}
+
+/* Returns a volume that this host leads and that the test must not interrupt, or NULL. */
+static const char *find_spared_volume(const char *selected)
+{
+	for_each_led_volume (v)
+		if (!is_selected(v, selected))
+			return v->name;
+	return NULL;
+}
+
+static int run_plan_step(struct json_object *doc, const char *selected)
+{
+	struct json_object *services = out_object(doc, "services");
+	const char *spared = find_spared_volume(selected);
 	struct json_object *leads = out_array(doc, "leads"),
 			   *devices = out_array(doc, "devices");
 	struct utsname system;
@@ -120,6 +129,8 @@ static int run_plan_step(struct json_object *doc)
 	int rc = 0;
 
 	out_text(doc, "release", local.status.daemon.release);
+	out_text(doc, "spared", spared);
+	json_object_object_add(doc, "links", json_object_new_uint64(rf_probe_get_links()));
 	out_text(doc, "kernel", uname(&system) ? NULL : system.release);
 	for_each_volume (v) {
 		const struct status_area *area = &local.status.area[v->area];
@@ -134,15 +145,16 @@ static int run_plan_step(struct json_object *doc)
 				RF_EXIT_CONFIG,
 				"Volume %s is no longer in ringfence.conf. Restart ringfenced.",
 				v->name);
-		if (v->is_pool)
+		if (v->is_pool || !is_selected(v, selected))
 			continue;
+		rc = rc ?: failover_plan_services(services, local.config, &local.status, v);
 		in.fence_wait_ms = failover_describe_devices(
 			devices, local.config, get_volume_config(v), timing.grace_ms);
 		if (v->role != RF_ROLE_ACTIVE)
 			continue;
 		json_object_array_add(leads, json_object_new_string(v->name));
 		expected_ms = MAX(expected_ms, outages_estimate_takeover_ms(&in));
-		rc = rc ?: check_may_hang(v);
+		rc = rc ?: spared ? check_protected(v) : check_may_hang(v);
 	}
 	out_int_if(doc, "expected_takeover_ms", expected_ms, (int64_t)expected_ms);
 	return rc;
@@ -216,23 +228,6 @@ static int check_volume_fenced(struct json_object *paths, const struct status_vo
 			failover_check_paths(paths, c, rf_config_device(local.config, c, i)));
 	}
 	return rc;
-}
-
-/* Locks a file until the exit, so that the status shows "moving". */
-static int lock_tested_volume(const char *volume)
-{
-	char path[sizeof(RF_CTL_PATH ".move-") + RF_NAME_BYTES];
-	int fd;
-
-	snprintf(path, sizeof(path), RF_CTL_PATH ".move-%s", volume);
-	fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-	if (fd < 0 || fcntl(fd, F_SETLK, &(struct flock){.l_type = F_WRLCK}))
-		return fail(RF_EXIT_AGAIN,
-			    "%s: Failed to lock the file: %m. Wait for any other failover test "
-			    "to finish.",
-			    path);
-	/* cppcheck-suppress resourceLeak */
-	return 0;
 }
 
 static void note_stop_progress(void *progress, const char *awaited)
@@ -311,7 +306,7 @@ static int run_hang_step(struct json_object *doc)
 	struct json_object *volumes = out_array(doc, "volumes"),
 			   *paths = out_array(doc, "paths");
 	struct json_object *plan = out_doc();
-	int rc = run_plan_step(plan);
+	int rc = run_plan_step(plan, "");
 	const int64_t expected_ms = json_row_number(plan, "expected_takeover_ms");
 	long long start_ms;
 
@@ -321,12 +316,12 @@ static int run_hang_step(struct json_object *doc)
 			    "This host no longer leads a volume. Repeat the test.");
 	for (uint32_t i = 0; !rc && i < local.config->areas; i++)
 		rc = disk_set_open_configured(&local.area[i], &local.config->area[i]);
-	for_each_led_volume (v)
-		rc = rc ?: lock_tested_volume(v->name);
 	start_ms = rf_boot_ms();
 	rc = rc ?: stop_led_volumes();
 	if (rc)
 		return rc;
+	for_each_led_volume (v)
+		service_request_note(v->name, RF_ACTION_FAILOVER_TEST, NULL);
 	out_int(doc, "stop_ms", rf_boot_ms() - start_ms);
 	start_ms = rf_boot_ms();
 	if (kill((pid_t)local.status.daemon.pid, SIGSTOP))
@@ -346,10 +341,6 @@ static int run_hang_step(struct json_object *doc)
 
 static int restart_services(const char *volume)
 {
-	const int rc = lock_tested_volume(volume);
-
-	if (rc)
-		return rc;
 	rf_units_undo_stop(volume);
 	return control_leader_target("start", volume)
 		       ?: service_await_volume(volume, SERVICE_START_MS);
@@ -405,28 +396,46 @@ static int run_recover_step(void)
 	return rc;
 }
 
-/* Checks that the services start and keep running, and adds the duration of each start. */
-static int run_verify_step(struct json_object *doc)
+/* Returns the time from the takeover of a volume until its last service ran, or 0. */
+static int64_t measure_start_ms(const struct status_volume *v)
 {
-	struct json_object *times = out_object(doc, "start_ms");
-	const uint64_t boot_ns = rf_unix_ns() - rf_clock_ns(CLOCK_MONOTONIC);
+	int64_t last_ms = 0;
+
+	for (const struct status_service *s = local.status.service;
+	     s < local.status.service + local.status.services; s++)
+		if (!strcmp(s->volume, v->name) && s->state == RF_RUN_RUNNING)
+			last_ms = MAX(
+				last_ms,
+				(int64_t)status_find_value(s->object, "since_unix_ms")->number);
+	return MAX(last_ms - (int64_t)(v->since_unix_ns / 1000000), 0);
+}
+
+/* Checks that the services start, keep running and use the volume. Adds the time of the start.
+ */
+static int run_verify_step(struct json_object *doc, struct json_object *request)
+{
+	int64_t start_ms = 0;
 	int rc = 0;
 
-	for_each_led_volume (v)
-		rc = rc ?: service_await_volume(v->name, SERVICE_START_MS);
-	tool_sleep_ms(MIN_RUN_MS);
-	for_each_led_volume (v) {
-		struct service_starts starts = {.volume = v->name};
-		int64_t ns;
-
-		rc = rc ?: service_await_volume(v->name, SERVICE_START_MS);
-		service_for_each(add_service_start, &starts);
-		ns = (int64_t)(boot_ns + starts.last_us * 1000 - v->since_unix_ns);
-		if (!rc && starts.services)
-			out_int_if(times, v->name, starts.last_us != UINT64_MAX && ns > 0,
-				   ns / 1000000);
+	for (unsigned pass = 0; !rc && pass < 2; pass++) {
+		tool_sleep_ms(pass * MIN_RUN_MS);
+		for_each_row (volume, request, "leads")
+			rc = rc
+				     ?: service_await_volume(json_object_get_string(volume),
+							     SERVICE_START_MS);
 	}
-	return rc;
+	control_status_free(&local.status);
+	rc = rc ?: control_get_status(&local.status);
+	if (rc)
+		return rc;
+	for_each_row (volume, request, "leads") {
+		const struct status_volume *v =
+			control_find_volume(&local.status, json_object_get_string(volume));
+
+		start_ms = MAX(start_ms, v ? measure_start_ms(v) : 0);
+	}
+	out_int_if(doc, "start_ms", start_ms, start_ms);
+	return failover_verify_services(json_object_object_get(request, "services"));
 }
 
 /* Limits the pause of a standby. It returns when no service has been moving for ABSTAIN_S. */
@@ -450,7 +459,7 @@ int failover_run_step(const struct rf_config *config, const char *step)
 {
 	const bool is_recovery = !strcmp(step, "recover");
 	int rc = control_get_status(&local.status);
-	struct json_object *doc;
+	struct json_object *doc, *request;
 
 	/* If systemd is restarting the daemon, that daemon may resume the leadership. */
 	for (unsigned i = 0; rc && is_recovery && i < SYSTEMD_TIMEOUT_S; i++) {
@@ -461,13 +470,18 @@ int failover_run_step(const struct rf_config *config, const char *step)
 		return rc ?: run_recover_step();
 	local.config = config;
 	doc = out_doc();
+	request = json_object_from_fd(STDIN_FILENO);
 	if (!strcmp(step, "plan"))
-		rc = run_plan_step(doc);
+		rc = run_plan_step(doc, json_row_text(request, "volume"));
+	else if (!strcmp(step, "probe"))
+		rc = failover_probe_services(doc, request);
 	else if (!strcmp(step, "hang"))
 		rc = run_hang_step(doc);
 	else
-		rc = strcmp(step, "verify") ? run_abstain_step() : run_verify_step(doc);
+		rc = strcmp(step, "verify") ? run_abstain_step()
+					    : run_verify_step(doc, request);
 	out_int(doc, "status", rc);
 	out_print(doc);
+	json_object_put(request);
 	return 0;
 }

@@ -6,10 +6,13 @@
  * change. systemd runs those commands however the step ends (systemd.service(5)), so the
  * recovery depends neither on this process nor on ssh.
  */
+#include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "daemon/lib/sys/clock.h"
+#include "daemon/service/definition.h"
 #include "failover.h"
 #include "tools/cli/lib/history/history.h"
 #include "tools/cli/lib/status/handover.h"
@@ -23,6 +26,7 @@
 #define DOCTOR " ringfence doctor --test-failover"
 #define TEST_UNIT "ringfence-failover-test"
 #define PAUSE_UNIT "ringfence-failover-pause"
+#define RELEASE "ringfence move --step release --reason 'failover test' --to %u -- %s"
 #define RUN_UNIT "systemd-run --quiet --collect -E PATH=\"$PATH\" -p After=ringfenced.service "
 
 /*
@@ -43,12 +47,6 @@ static const char pause_script[] = RUN_UNIT
 static const char await_script[] =
 	"while jobs=$(systemctl list-jobs) || exit; echo \"$jobs\" | grep -q " TEST_UNIT
 	"; do sleep 1; done";
-/* This script prints the units whose main process works in a filesystem of a volume. */
-static const char users_script[] =
-	"for u in $(sed -n 's,.*/\\(.*\\.service\\)\\.d/.*,\\1,p' " SERVICES_DIR "/*); do\n"
-	"pid=$(systemctl show -P MainPID $u) || exit\n"
-	"n=$(findmnt -rno MAJ:MIN -T /proc/$pid/cwd | tail -n 1)\n"
-	"! grep -qs \"^$n \" /run/ringfence-*/mounted || printf ' %s ' $u; done";
 
 static const struct out_col round_cols[] = {
 	{"Stop of the services", "stop_ms", OUT_MS, 0},
@@ -68,10 +66,17 @@ static const struct host *find_test_host(int64_t node)
 	return hosts_local();
 }
 
-/* Runs a script on a host, and copies the keys of its reply to `row` unless that is NULL. */
-static int run_test_script(const struct host *host, const char *script, struct json_object *row)
+/*
+ * Runs a script on a host with `request` as its input, and copies the keys of its reply to
+ * `row`. Each of them may be NULL.
+ */
+static int run_test_step(const struct host *host, const char *script,
+			 struct json_object *request, struct json_object *row)
 {
+	const char *input = json_object_to_json_string(request);
 	const struct host_command command = {.argv = HOST_ARGV("sh", "-c", script),
+					     .input = input,
+					     .input_bytes = strlen(input),
 					     .timeout_ms = 2 * HOST_STEP_MS,
 					     .activity = "a step of the test",
 					     .captures_errors = true};
@@ -96,6 +101,17 @@ static int run_test_script(const struct host *host, const char *script, struct j
 	return service_relay_failure(host, status, "run a step of the failover test");
 }
 
+static int run_test_script(const struct host *host, const char *script)
+{
+	return run_test_step(host, script, NULL, NULL);
+}
+
+/* A daemon hangs as a whole, so a volume that must be tested alone is moved instead. */
+static bool is_moved(struct json_object *leader)
+{
+	return *json_row_text(leader, "spared");
+}
+
 /* Adds the round in which `to` replaces a leader, and shows that part of the plan. */
 static void plan_round(struct json_object *leader, const struct host *to)
 {
@@ -106,6 +122,7 @@ static void plan_round(struct json_object *leader, const struct host *to)
 	out_text(round, "to", to->name);
 	out_int(round, "node", to->node);
 	out_text(round, "result", "not-run");
+	out_text(round, "fault", is_moved(leader) ? "move" : "hang");
 	for (size_t i = 0; i < OUT_COLUMN_COUNT(round_cols); i++)
 		out_null(round, round_cols[i].key);
 	out_array(round, "volumes");
@@ -116,13 +133,20 @@ static void plan_round(struct json_object *leader, const struct host *to)
 			note("%s is skipped. %s", to->name, check.text);
 			return;
 		}
+	out_value(json_object_object_get(leader, "leads"), OUT_LIST, volumes, sizeof(volumes));
+	if (is_moved(leader)) {
+		note("Plan: Move the services of %s from %s to %s, and back. The fence is not "
+		     "tested, because a hang of ringfenced would also interrupt %s.\n"
+		     "Expected outage: two restarts of the services.",
+		     volumes, json_row_text(leader, "host"), to->name,
+		     json_row_text(leader, "spared"));
+		return;
+	}
 	note("Plan: Stop the services of %s on %s cleanly, let ringfenced hang there until %s "
 	     "has taken over, and move them back.\n"
 	     "Expected outage: %.1f s plus one restart of the services, and another restart "
 	     "for the move back.",
-	     out_value(json_object_object_get(leader, "leads"), OUT_LIST, volumes,
-		       sizeof(volumes)),
-	     json_row_text(leader, "host"), to->name,
+	     volumes, json_row_text(leader, "host"), to->name,
 	     (double)json_row_number(leader, "expected_takeover_ms") / 1000);
 }
 
@@ -131,7 +155,7 @@ static bool is_round_skipped(struct json_object *round)
 	return !strcmp(json_row_text(round, "result"), "skipped");
 }
 
-static int plan_test(struct json_object *doc)
+static int plan_test(struct json_object *doc, struct json_object *request)
 {
 	struct json_object *rows = out_array(doc, "hosts");
 	bool has_round = false;
@@ -143,7 +167,7 @@ static int plan_test(struct json_object *doc)
 
 		out_text(row, "host", h->name);
 		out_int(row, "node", h->node);
-		rc = run_test_script(h, STEP "plan" DOCTOR, row);
+		rc = run_test_step(h, STEP "plan" DOCTOR, request, row);
 		if (rc)
 			return fail(rc, "Nothing was stopped.");
 		out_array(row, "rounds");
@@ -172,67 +196,75 @@ static int run_on_other_standbys(struct json_object *leader, const struct json_o
 			rc = failover_get_worse(
 				rc,
 				run_test_script(find_test_host(json_row_number(other, "node")),
-						script, NULL));
+						script));
 	return rc;
 }
 
-static int verify_new_leader(const struct host *to, struct json_object *round)
+static struct json_object *find_host_row(struct json_object *doc, const struct host *host)
 {
-	struct json_object *reply = out_doc(), *time;
-	int rc = run_test_script(to, STEP "verify" DOCTOR, reply);
-	bool is_timed = !rc;
-	int64_t ms = 0;
+	for_each_row (row, doc, "hosts")
+		if (json_row_number(row, "node") == host->node)
+			return row;
+	return NULL;
+}
 
-	for_each_row (row, round, "volumes") {
-		const char *volume = json_row_text(row, "volume");
+/* Lets the host `client` connect to the services of `plan`, which run on the host of `server`.
+ */
+static int probe_services(const struct host *client, struct json_object *plan,
+			  struct json_object *server)
+{
+	struct json_object *request = out_doc();
+	int rc;
 
-		if (!json_object_object_get_ex(json_object_object_get(reply, "start_ms"),
-					       volume, &time) &&
-		    !rc)
-			rc = fail(RF_EXIT_NO,
-				  "The services of %s do not run on %s. Run `journalctl -u "
-				  "ringfenced` there.",
-				  volume, to->name);
-		is_timed &= time != NULL;
-		ms = MAX(ms, json_object_get_int64(time));
-	}
-	out_int_if(round, "start_ms", is_timed, ms);
-	out_int_if(round, "outage_ms", is_timed,
+	out_text(request, "leader", json_row_text(server, "host"));
+	out_bool(request, "is_first", plan == server);
+	json_object_object_add(request, "links",
+			       json_object_get(json_object_object_get(server, "links")));
+	json_object_object_add(request, "services",
+			       json_object_get(json_object_object_get(plan, "services")));
+	rc = run_test_step(client, STEP "probe" DOCTOR, request, plan);
+	json_object_put(request);
+	return rc;
+}
+
+static int verify_new_leader(const struct host *to, struct json_object *leader,
+			     struct json_object *round)
+{
+	const int rc = run_test_step(to, STEP "verify" DOCTOR, leader, round);
+	const int64_t ms = json_row_number(round, "start_ms");
+
+	out_int_if(round, "outage_ms", ms,
 		   json_row_number(round, "stop_ms") + json_row_number(round, "takeover_ms") +
 			   ms);
-	json_object_put(reply);
 	return rc;
 }
 
-static int list_volume_users(const struct host *host, struct host_output *output)
+static int hang_leader(const struct host *from, struct json_object *leader,
+		       struct json_object *round)
 {
-	/* tcsh as a login shell rejects a newline in an argument. */
-	const struct host_command command = {HOST_ARGV("sh", "-s"), users_script,
-					     sizeof(users_script) - 1, HOST_STEP_MS,
-					     .activity = "a step of the test"};
+	int rc = run_on_other_standbys(leader, round, pause_script)
+			 ?: run_test_step(from, hang_script, NULL, round);
 
-	return service_relay_failure(host, host_run(host, &command, output),
-				     "examine the services");
+	/* The unit outlives a lost connection. */
+	if (rc)
+		run_test_script(from, await_script);
+	run_on_other_standbys(leader, round, "systemctl stop '" PAUSE_UNIT ".*'");
+	return rc;
 }
 
-/* A database whose configuration names a local directory starts well, but with other data. */
-static int verify_volume_users(const struct host *to, const char *expected)
+/* The other volumes of the group follow the first. The takeover includes the stop here. */
+static int move_volume_away(const struct host *from, struct json_object *leader,
+			    struct json_object *round)
 {
-	char unit[UNIT_NAME_BYTES], word[UNIT_NAME_BYTES + 2];
-	struct host_output users;
-	int rc = list_volume_users(to, &users);
+	const char *volume = json_object_get_string(json_row_item(leader, "leads", 0));
+	const long long start_ms = rf_boot_ms();
+	char script[256];
+	int rc;
 
-	for (int length; !rc && sscanf(expected, "%255s%n", unit, &length) == 1;
-	     expected += length) {
-		snprintf(word, sizeof(word), " %s ", unit);
-		if (!strstr(users.text, word))
-			rc = fail(RF_EXIT_NO,
-				  "%s runs on %s, but its working directory is not on the "
-				  "volume, as it was on the old leader. It may serve local "
-				  "data. Compare its configuration on both hosts.",
-				  unit, to->name);
-	}
-	host_output_free(&users);
+	snprintf(script, sizeof(script), RELEASE, (unsigned)json_row_number(round, "node"),
+		 volume);
+	rc = run_test_script(from, script);
+	out_int_if(round, "takeover_ms", !rc, MAX(rf_boot_ms() - start_ms, 1));
 	return rc;
 }
 
@@ -252,13 +284,12 @@ static int move_volume_home(const char *volume, const struct host *home)
 		tool_sleep_ms(POLL_MS);
 	if (!rc && v.owner != node) {
 		note("Moving %s back to %s.", volume, home->name);
-		snprintf(script, sizeof(script), "ringfence move --step release --to %u -- %s",
-			 node, v.name);
-		rc = run_test_script(find_test_host(v.owner), script, NULL);
+		snprintf(script, sizeof(script), RELEASE, node, v.name);
+		rc = run_test_script(find_test_host(v.owner), script);
 	}
 	if (!rc) {
 		snprintf(script, sizeof(script), "ringfence move --step await -- %s", v.name);
-		rc = run_test_script(home, script, NULL);
+		rc = run_test_script(home, script);
 	}
 	if (rc)
 		return fail(rc,
@@ -273,11 +304,11 @@ static const char *get_result_name(int rc)
 	return !rc ? "passed" : rc == RF_EXIT_CANNOT_TELL ? "inconclusive" : "failed";
 }
 
-static int run_test_round(struct json_object *leader, struct json_object *round)
+static int run_test_round(struct json_object *doc, struct json_object *leader,
+			  struct json_object *round)
 {
 	const struct host *from = find_test_host(json_row_number(leader, "node")),
 			  *to = find_test_host(json_row_number(round, "node"));
-	struct host_output users;
 	int rc, return_rc = 0;
 	long long start_ms;
 
@@ -285,17 +316,17 @@ static int run_test_round(struct json_object *leader, struct json_object *round)
 		return fail(RF_EXIT_NO, "The test was interrupted before the failover to %s.",
 			    to->name);
 	note("Testing the failover from %s to %s.", from->name, to->name);
-	rc = list_volume_users(from, &users)
-		     ?: run_on_other_standbys(leader, round, pause_script);
-	rc = rc ?: run_test_script(from, hang_script, round);
-	/* The unit outlives a lost connection. */
-	if (rc)
-		run_test_script(from, await_script, NULL);
-	run_on_other_standbys(leader, round, "systemctl stop '" PAUSE_UNIT ".*'");
-	if (json_row_number(round, "takeover_ms"))
-		rc = failover_get_worse(rc, verify_new_leader(to, round)
-						    ?: verify_volume_users(to, users.text));
-	host_output_free(&users);
+	rc = probe_services(to, leader, leader)
+		     ?: (is_moved(leader) ? move_volume_away : hang_leader)(from, leader,
+									    round);
+	if (json_row_number(round, "takeover_ms")) {
+		const int verified = verify_new_leader(to, leader, round);
+
+		rc = failover_get_worse(rc, verified);
+		if (!verified || verified == RF_EXIT_CANNOT_TELL)
+			rc = failover_get_worse(
+				rc, probe_services(from, leader, find_host_row(doc, to)));
+	}
 	start_ms = rf_boot_ms();
 	for_each_row (volume, leader, "leads")
 		return_rc = failover_get_worse(
@@ -341,7 +372,8 @@ static void print_test_report(struct json_object *doc)
 		for_each_row (round, host, "rounds") {
 			printf("\nFailover from %s to %s: %s\n", json_row_text(host, "host"),
 			       json_row_text(round, "to"), json_row_text(round, "result"));
-			if (json_row_number(round, "stop_ms"))
+			if (json_row_number(round, "stop_ms") ||
+			    json_row_number(round, "takeover_ms"))
 				out_pairs(round, round_cols, OUT_COLUMN_COUNT(round_cols));
 			print_report_table(round, "volumes", phases, OUT_COLUMN_COUNT(phases));
 			print_report_table(round, "paths", paths, OUT_COLUMN_COUNT(paths));
@@ -349,13 +381,35 @@ static void print_test_report(struct json_object *doc)
 	printf("\nResult of the failover test: %s\n", json_row_text(doc, "result"));
 }
 
-int failover_run_test(const struct rf_config *config, bool yes)
+static int select_volume(const char *name, struct json_object *request)
 {
-	struct json_object *doc = out_doc();
-	int rc = membership_begin_operation(config);
+	static struct rf_service service;
+	char error[RF_SERVICE_ERROR_BYTES];
+	const int rc = name ? rf_service_load(&service, name, error) : 0;
+
+	out_text(request, "volume", service.volume);
+	return rc ? fail(rc == -ENOENT ? RF_EXIT_NO_SUCH : RF_EXIT_CONFIG, "%s", error) : 0;
+}
+
+/* Fails if the selected service is stopped, because the test would prove nothing about it. */
+static int check_selection(struct json_object *doc, const char *name)
+{
+	for_each_row (host, doc, "hosts")
+		if (!name ||
+		    json_object_object_get(json_object_object_get(host, "services"), name))
+			return 0;
+	return fail(RF_EXIT_AGAIN, "Service %s does not run. Run `ringfence start %s` first.",
+		    name, name);
+}
+
+int failover_run_test(const struct rf_config *config, const char *service, bool yes)
+{
+	struct json_object *doc = out_doc(), *request = out_doc();
+	int rc = select_volume(service, request) ?: membership_begin_operation(config);
 
 	hosts_list(config, &test_hosts);
-	rc = rc ?: plan_test(doc) ?: prompt_for_confirmation(yes, "Interrupt the services for this test?");
+	rc = rc ?: plan_test(doc, request) ?: check_selection(doc, service) ?: prompt_for_confirmation(yes, "Interrupt the services for this test?");
+	json_object_put(request);
 	if (rc) {
 		json_object_put(doc);
 		return rc;
@@ -365,7 +419,12 @@ int failover_run_test(const struct rf_config *config, bool yes)
 	for_each_row (leader, doc, "hosts")
 		for_each_row (round, leader, "rounds")
 			if ((!rc || rc == RF_EXIT_CANNOT_TELL) && !is_round_skipped(round))
-				rc = failover_get_worse(rc, run_test_round(leader, round));
+				rc = failover_get_worse(rc, run_test_round(doc, leader, round));
+	for_each_row (host, doc, "hosts") {
+		json_object_object_del(host, "services");
+		json_object_object_del(host, "links");
+		json_object_object_del(host, "spared");
+	}
 	out_text(doc, "result", get_result_name(rc));
 	if (!tool.json)
 		print_test_report(doc);

@@ -4,6 +4,7 @@
  * the next leader. The leader's daemon stops the services, as for any other handover. The
  * command talks only to the local daemon, which reaches the leader over the heartbeat network.
  */
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -14,7 +15,7 @@
 #include "tools/cli/output.h"
 #include "tools/cli/lib/service/await.h"
 #include "tools/cli/lib/service/request.h"
-#include "tools/cli/lib/service/spec.h"
+#include "tools/cli/lib/service/all_hosts.h"
 #include "tools/cli/lib/status/status_json.h"
 
 #define POLL_MS 50

@@ -12,7 +12,7 @@
 #include "daemon/service/definition.h"
 #include "move_step.h"
 #include "tools/cli/lib/hosts/hosts.h"
-#include "tools/cli/lib/service/spec.h"
+#include "tools/cli/lib/service/all_hosts.h"
 #include "tools/cli/lib/status/handover.h"
 #include "tools/cli/output.h"
 

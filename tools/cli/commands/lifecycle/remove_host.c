@@ -10,9 +10,10 @@
 
 #include "daemon/lib/array/array.h"
 #include "daemon/lib/sys/sysfs.h"
+#include "daemon/service/definition.h"
 #include "lifecycle.h"
 #include "tools/cli/lib/disk/pool_read.h"
-#include "tools/cli/lib/service/files.h"
+#include "tools/cli/lib/service/systemctl.h"
 #include "tools/common/control_client.h"
 
 #define DAEMON_UNIT "ringfenced.service"
@@ -165,22 +166,22 @@ int remove_stop_services(const struct removal *r)
 					: 0;
 }
 
-struct service_removal {
-	const struct removal *removal;
-	int result;
-};
-
-static void remove_service_units(const struct service *s, void *arg)
+static int remove_services(const struct removal *r)
 {
-	struct service_removal *state = arg;
-	const struct rf_config *config = &state->removal->config;
+	char error[RF_SERVICE_ERROR_BYTES];
+	struct rf_service_list all;
+	int rc = rf_service_load_all(&all, 0, error) ? fail(RF_EXIT_IO, "%s", error) : 0;
 
-	if (!state->result && rf_config_find_volume(config, s->volume) < config->volumes)
-		state->result = host_run_step(hosts_local(), "remove the units of a service",
-					      HOST_ARGV("ringfence", "setup", "--remove",
-							"--force", "--local", "--config",
-							state->removal->config_path, "--",
-							"service", s->name));
+	for (const struct rf_service_entry *e = all.entry; !rc && e < all.entry + all.count;
+	     e++)
+		if (rf_config_find_volume(&r->config, e->service.volume) < r->config.volumes)
+			rc = host_run_step(hosts_local(), "remove a service",
+					   HOST_ARGV("ringfence", "setup", "--remove",
+						     "--force", "--local", "--config",
+						     r->config_path, "--", "service",
+						     e->service.name));
+	rf_service_list_free(&all);
+	return rc;
 }
 
 /* Without the reservation, a leftover mount on a fenced host could write its stale cache. */
@@ -207,7 +208,6 @@ static int check_reserved_devices_unused(const struct removal *r)
 
 int remove_stop_host(const struct removal *r)
 {
-	struct service_removal services = {.removal = r};
 	bool is_managed = is_managed_by_systemd(r);
 	int rc = is_managed ? host_run_step(hosts_local(), "stop " DAEMON_UNIT,
 					    HOST_ARGV("systemctl", "--quiet", "disable",
@@ -218,8 +218,8 @@ int remove_stop_host(const struct removal *r)
 	if (rc)
 		return rc;
 	if (is_managed || !strcmp(r->config_path, RF_CONFIG_PATH))
-		service_for_each(remove_service_units, &services);
-	return services.result ?: host_run_step(hosts_local(), "remove the gates", HOST_ARGV("ringfence", "detach", "--all", "--config", r->config_path)) ?: check_reserved_devices_unused(r);
+		rc = remove_services(r);
+	return rc ?: host_run_step(hosts_local(), "remove the gates", HOST_ARGV("ringfence", "detach", "--all", "--config", r->config_path)) ?: check_reserved_devices_unused(r);
 }
 
 static int delete_cluster_file(const char *path)

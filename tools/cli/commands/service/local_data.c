@@ -1,211 +1,288 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Examines and copies the contents of the mount points with the script steps/local-data. */
-#include <blkid/blkid.h>
-#include <errno.h>
+/* Examines and copies the contents of the mount points with the script local-data. */
 #include <grp.h>
-#include <limits.h>
 #include <pwd.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
-#include "daemon/lib/area/multipath.h"
-#include "daemon/lib/sys/mount_table.h"
-#include "ringfence/error.h"
+#include "daemon/lib/sys/text.h"
+#include "setup.h"
 #include "tools/cli/lib/service/all_hosts.h"
+#include "tools/cli/lib/service/data_use.h"
+
+#define OWNER_BYTES 40
+#define DEFAULT_OWNER "0:0 755"
+
+__asm__(".pushsection .rodata\n"
+	"local_data_script:\n"
+	".incbin \"tools/cli/commands/service/local-data\"\n"
+	".byte 0\n"
+	".popsection");
+extern const char local_data_script[] __attribute__((visibility("hidden")));
 
 static int run_data_script(const char *const *argv, struct host_output *output)
 {
-	const struct host_command command = {argv, step_local_data, strlen(step_local_data),
+	const struct host_command command = {argv, local_data_script, strlen(local_data_script),
 					     HOST_NO_TIMEOUT, .activity = ""};
 	int status = host_run(hosts_local(), &command, output);
 
 	return service_relay_failure(hosts_local(), status, "read the local data");
 }
 
-void service_add_id(struct service *s, bool is_group, const char *name)
+void setup_add_id(struct rf_service *service, bool is_group, const char *name)
 {
 	const struct passwd *user = is_group ? NULL : getpwnam(name);
 	const struct group *group = is_group ? getgrnam(name) : NULL;
-	struct service_id id = {is_group, .id = user    ? user->pw_uid
-						: group ? group->gr_gid
-							: 0};
+	const unsigned id = user ? user->pw_uid : group ? group->gr_gid : 0;
+	char text[128], ignored[RF_SERVICE_ERROR_BYTES];
 
-	snprintf(id.name, sizeof(id.name), "%s", name);
-	if (id.id && s->ids < SERVICE_IDS_MAX && !service_has_id(s, &id))
-		s->id[s->ids++] = id;
+	snprintf(text, sizeof(text), "%s:%s:%u", is_group ? "group" : "user", name, id);
+	/* The list takes no duplicate, and a sample of the owners is sufficient. */
+	if (id)
+		rf_service_set(service, "id", text, ignored);
 }
 
-/* Adds a user or group that is given in the syntax of --id. Returns false if that is invalid.
- */
-static bool add_id_argument(struct service *s, const char *text)
+/* Returns true if the data of the service will be the files in the directories of this host. */
+static bool has_service_data(const struct setup *s)
 {
-	char kind[8], name[sizeof(s->id->name)];
-	int end = 0;
-
-	if (sscanf(text, "%7[^:]:%63[^: ]:%*[0-9]%n", kind, name, &end) != 2 || text[end] ||
-	    (strcmp(kind, "user") && strcmp(kind, "group")))
-		return false;
-	service_add_id(s, *kind == 'g', name);
-	return true;
+	return s->copies || s->is_mounted;
 }
 
-struct table_check {
-	const struct service_spec *spec;
-	const char *path;
-};
-
-static int check_mount_entry(void *check, struct libmnt_fs *fs)
-{
-	const struct table_check *c = check;
-	const struct service_spec *r = c->spec;
-	const char *directory = mnt_fs_get_target(fs);
-	char *source;
-	dev_t device;
-	int rc = 0;
-
-	if (!mnt_fs_get_source(fs) || rf_mount_has_option(fs, "noauto"))
-		return 0;
-	source = blkid_evaluate_spec(mnt_fs_get_source(fs), NULL);
-	device = source && *source == '/' ? rf_block_device_number(source) : 0;
-	for (uint32_t i = 0; device && !rc && i < r->configured->devices; i++)
-		if (device ==
-		    rf_block_device_number(rf_config_device(&r->config, r->configured, i)))
-			rc = fail(RF_EXIT_UNSAFE,
-				  "%s belongs to volume %s, but %s lists it as a mount "
-				  "on %s. Run `umount %s`, and remove it from "
-				  "/etc/fstab.",
-				  source, r->volume, c->path, directory, directory);
-	free(source);
-	return rc;
-}
-
-/* Fails if a mount table mounts a device of the volume directly. The table may be absent. */
-static int check_mount_table(const struct service_spec *r, const char *path)
-{
-	const int rc =
-		rf_mount_table_visit(path, check_mount_entry, &(struct table_check){r, path});
-
-	if (rc < 0 && rc != -ENOENT)
-		return fail(RF_EXIT_IO, "%s: Failed to read the mount table: %s.", path,
-			    rf_error_text(-rc));
-	return rc > 0 ? rc : 0;
-}
-
-static int survey_mount_point(struct service_spec *r, struct spec_mount *m, struct service *s)
+static int survey_directory(struct setup *s, const char *directory, struct json_object *row)
 {
 	struct host_output output;
-	const int rc = run_data_script(HOST_ARGV("sh", "-s", "survey", m->directory), &output);
-
-	m->kib = strtoll(output.text, NULL, 10);
-	/* Files that the mount will hide do not belong to the service. */
-	for (char *list = output.text, *word; (word = strsep(&list, " \n"));)
-		if ((r->copies || r->is_in_use) && !r->ids.count)
-			add_id_argument(s, word);
-	host_output_free(&output);
-	return rc;
-}
-
-int spec_examine_mounts(struct service_spec *r, const struct service *installed,
-			struct service *s)
-{
-	struct service_part part;
-	int rc = 0;
-
-	for (struct spec_mount *m = r->mount; !rc && m < r->mount + r->mounts.count; m++) {
-		m->is_new = true;
-		rc = survey_mount_point(r, m, s);
-	}
-	for (unsigned i = 0; i < installed->files; i++) {
-		struct spec_mount *m = r->mount, *end = m + r->mounts.count;
-
-		service_part_load(&installed->file[i], &part);
-		while (m < end && strcmp(part.directory, m->directory))
-			m++;
-		if (m < end)
-			m->is_new = false;
-		else if (part.kind == PART_FILESYSTEM)
-			strcpy(r->dropped_mount, part.directory);
-	}
-	for (unsigned i = 0; !r->ids.count && !r->is_in_use && i < installed->ids; i++)
-		service_add_id(s, installed->id[i].is_group, installed->id[i].name);
-	for (unsigned i = 0; !rc && i < r->ids.count; i++)
-		if (!add_id_argument(s, r->ids.item[i]))
-			rc = fail(RF_EXIT_BAD_VALUE,
-				  "--id %s: Invalid value. Use user:NAME:ID or group:NAME:ID.",
-				  r->ids.item[i]);
-	return rc;
-}
-
-int spec_check_mounts(const struct service_spec *r)
-{
-	int rc = check_mount_table(r, "/etc/fstab") ?: check_mount_table(r, "/proc/mounts");
+	const int rc = run_data_script(HOST_ARGV("sh", "-s", "survey", directory), &output);
+	char kind[8], name[sizeof(s->local_ids.id->name)];
 	struct stat st;
 
-	for (unsigned i = 0; i < r->ids.count; i++)
-		if (run_data_script(HOST_ARGV("sh", "-s", "id", r->ids.item[i]), NULL))
-			rc = RF_EXIT_CONFIG;
-	for (const struct spec_mount *m = r->mount; !rc && m < r->mount + r->mounts.count;
-	     m++) {
-		if (m->is_new && !lstat(m->directory, &st) &&
-		    (stat(m->directory, &st) || !S_ISDIR(st.st_mode)))
-			return fail(RF_EXIT_BAD_VALUE,
-				    "--mount %s: Not a directory. Remove the file, or choose "
-				    "another path.",
-				    m->directory);
-		if (!m->is_new && r->is_in_use)
-			rc = run_data_script(HOST_ARGV("unshare", "--mount", "sh", "-s",
-						       "options", m->directory, r->mkfs ?: "",
-						       r->mount_options),
-					     NULL);
-		if (!m->is_new || !m->kib || r->copies)
-			continue;
-		if (r->mkfs && !r->replaces_local)
-			return fail(RF_EXIT_UNSAFE,
-				    "%s contains files, which the new filesystem would hide. "
-				    "Add --copy to copy them to the volume, or --replace-local "
-				    "to start without them.",
-				    m->directory);
-		note("The files in %s are kept, but the service uses those on the volume.",
-		     m->directory);
-	}
+	out_int(row, "sample_kib", strtoll(output.text, NULL, 10));
+	/* Files that the mount will hide do not belong to the service. */
+	for (char *list = output.text, *word; (word = strsep(&list, " \n"));)
+		if ((has_service_data(s) || !json_row_number(row, "sample_kib")) &&
+		    sscanf(word, "%7[^:]:%63[^:]:", kind, name) == 2)
+			setup_add_id(&s->local_ids, *kind == 'g', name);
+	host_output_free(&output);
+	if (!stat(directory, &st) && S_ISDIR(st.st_mode))
+		out_format(row, "owner", "%u:%u %o", st.st_uid, st.st_gid, st.st_mode & 07777);
 	return rc;
 }
 
-int spec_check_links(const struct service_spec *r)
+int setup_survey_data(struct setup *s, struct json_object *survey)
 {
-	const char *argv[5 + SPEC_ITEMS_MAX] = {"sh", "-s", "links"};
+	struct json_object *rows = out_object(survey, "directories");
+	const char *directory;
 	int rc = 0;
 
-	for (unsigned i = 0; i < r->mounts.count; i++)
-		argv[4 + i] = r->mount[i].directory;
-	for (unsigned i = 0; !rc && r->copies && i < r->mounts.count; i++) {
-		argv[3] = r->mount[i].directory;
-		rc = r->mount[i].is_new ? run_data_script(argv, NULL) : 0;
+	for (unsigned i = 0; !rc && (directory = rf_service_directory(&s->wanted, i)); i++)
+		rc = survey_directory(s, directory, out_object(rows, directory));
+	return rc;
+}
+
+int setup_check_ids(const struct setup *s)
+{
+	char text[128];
+	int rc = 0;
+
+	for (const struct rf_service_id *id = s->wanted.id; id < s->wanted.id + s->wanted.ids;
+	     id++) {
+		const struct passwd *user = id->is_group ? NULL : getpwnam(id->name);
+		const struct group *group = id->is_group ? getgrnam(id->name) : NULL;
+
+		snprintf(text, sizeof(text), "%s:%s:%u", id->is_group ? "group" : "user",
+			 id->name, id->id);
+		if (!(user && user->pw_uid == id->id) && !(group && group->gr_gid == id->id) &&
+		    run_data_script(HOST_ARGV("sh", "-s", "id", text), NULL))
+			rc = RF_EXIT_CONFIG;
 	}
 	return rc;
 }
 
-int spec_run_copy_step(const struct service_spec *r, const char *step)
+/* Checks a directory that the installed service does not mount. `bind` is NULL for a mount. */
+static int check_new_directory(const struct setup *s, const char *directory,
+			       const struct rf_service_bind *bind, bool has_files)
 {
-	char program[sizeof("RINGFENCE=") + PATH_MAX] = "RINGFENCE=";
+	struct stat st;
+
+	if (!lstat(directory, &st) && (stat(directory, &st) || !S_ISDIR(st.st_mode)))
+		return fail(
+			RF_EXIT_BAD_VALUE,
+			"--%s %s: Not a directory. Remove the file, or choose another path.",
+			bind ? "bind" : "mount", directory);
+	if (!has_files || (bind && setup_is_profile_bind(s, directory)))
+		return 0;
+	if (bind && s->is_mounted && !s->replaces_local &&
+	    service_covers_path(&s->installed, bind->source) && access(bind->source, F_OK))
+		return fail(RF_EXIT_UNSAFE,
+			    "%s contains files, which the bind mount would hide. Stop the "
+			    "service, and run `cp -a %s %s` first. Or add --replace-local to "
+			    "start without them.",
+			    directory, directory, bind->source);
+	if (s->copies)
+		return 0;
+	if (s->mkfs && !s->replaces_local && !(bind && s->is_installed))
+		return fail(
+			RF_EXIT_UNSAFE,
+			"%s contains files, which the new filesystem would hide. Add --copy "
+			"to copy them to the volume, or --replace-local to start without "
+			"them.",
+			directory);
+	note("The files in %s are kept, but the service uses those on the volume.", directory);
+	return 0;
+}
+
+static int check_links(const struct setup *s, const char *directory)
+{
+	const char *argv[5 + 2 * RF_SERVICE_ITEMS_MAX] = {"sh", "-s", "links", directory};
+
+	for (unsigned i = 0; (argv[4 + i] = rf_service_directory(&s->wanted, i)); i++)
+		continue;
+	return run_data_script(argv, NULL);
+}
+
+/* A server that runs shows where its data is, so --copy need not stop it for a wrong --mount.
+ */
+static int check_running_source(const struct setup *s)
+{
+	struct json_object *use = service_survey_data_use(&s->wanted);
+	const char *unit, *file = service_find_stray_file(use, &unit);
+	int rc = 0;
+
+	if (file)
+		rc = fail(
+			RF_EXIT_UNSAFE,
+			"%s writes to %s, and no process uses %s, so --copy may miss the data. "
+			"Correct --mount. If that file holds no data, add --force.",
+			unit, file, s->wanted.mount->path);
+	json_object_put(use);
+	return rc;
+}
+
+int setup_check_local_data(const struct setup *s, struct json_object *survey)
+{
+	struct json_object *rows = json_object_object_get(survey, "directories");
+	const struct rf_service *w = &s->wanted;
+	const char *directory;
+	bool is_known;
+	int rc = service_check_data_directories(w, &is_known);
+
+	/* A server may have further directories, such as a share that is meant to be local. */
+	if (rc == RF_EXIT_CANNOT_TELL)
+		rc = s->is_forced || s->is_installed ? 0 : fail(RF_EXIT_UNSAFE, "If that directory need not move, add --force.");
+	for (unsigned i = 0; !rc && (directory = rf_service_directory(w, i)); i++) {
+		const struct rf_service_bind *bind =
+			i < w->mounts ? NULL : &w->bind[i - w->mounts];
+		const bool has_files =
+			json_row_number(json_object_object_get(rows, directory), "sample_kib");
+
+		if (!setup_has_directory(&s->installed, directory))
+			rc = check_new_directory(s, directory, bind, has_files)
+				     ?: s->copies && !s->copies_links
+					? check_links(s, directory)
+					: 0;
+		else if (s->is_mounted && !bind &&
+			 (s->mkfs || strcmp(w->mount_options, s->installed.mount_options)))
+			rc = run_data_script(HOST_ARGV("unshare", "--mount", "sh", "-s",
+						       "options", directory, s->mkfs ?: "",
+						       w->mount_options),
+					     NULL);
+	}
+	if (!rc && s->copies && !s->is_installed && !is_known && !s->is_forced)
+		rc = check_running_source(s);
+	return rc;
+}
+
+/* Returns the user of the units as an owner, if there is exactly one. */
+static const char *find_unit_owner(const struct setup *s, char text[OWNER_BYTES])
+{
+	const struct passwd *user;
+	char name[PATH_MAX];
+
+	*text = 0;
+	for (unsigned i = 0; systemd_is_running() && i < s->wanted.units; i++) {
+		struct rf_bus_object o = systemd_open_unit(s->wanted.unit[i]);
+		char own[OWNER_BYTES];
+
+		rf_bus_get_text(&o, "Service.User", name);
+		if (systemd_close_unit(&o, s->wanted.unit[i]) || !(user = getpwnam(name)))
+			continue;
+		snprintf(own, sizeof(own), "%u:%u 755", user->pw_uid, user->pw_gid);
+		if (*text && strcmp(text, own))
+			return DEFAULT_OWNER;
+		strcpy(text, own);
+	}
+	return *text ? text : DEFAULT_OWNER;
+}
+
+/* The leader need not be the host on which somebody has prepared the directory. */
+static const char *find_owner(const struct setup *s, const char *directory,
+			      char text[OWNER_BYTES])
+{
+	const char *owner = json_row_text(s->owners, directory);
+
+	return *owner && strcmp(owner, DEFAULT_OWNER) ? owner : find_unit_owner(s, text);
+}
+
+/* Describes the bind mounts whose sources are on mount `index`. The caller frees the result. */
+static char *describe_binds(const struct setup *s, unsigned index)
+{
+	const struct rf_service *w = &s->wanted;
+	char *text, owner[OWNER_BYTES];
+	size_t bytes;
+	FILE *f = check_alloc(open_memstream(&text, &bytes));
+
+	fputs("BINDS=", f);
+	for (const struct rf_service_bind *b = w->bind; b < w->bind + w->binds; b++) {
+		unsigned last = 0;
+
+		for (unsigned i = 0; i < w->mounts; i++)
+			last = rf_path_is_within(b->source, w->mount[i].path) ? i : last;
+		if (last == index)
+			fprintf(f, ".%s %s %s\n", b->source + strlen(w->mount[index].path),
+				b->path, find_owner(s, b->path, owner));
+	}
+	if (fclose(f))
+		check_alloc(NULL);
+	return text;
+}
+
+int setup_run_data_action(const struct setup *s, const char *action)
+{
+	char program[sizeof("RINGFENCE=") + PATH_MAX] = "RINGFENCE=", device[PATH_MAX];
+	char label[24], owner[OWNER_BYTES + 8], text[OWNER_BYTES];
+	const struct rf_service *w = &s->wanted;
 	int rc = 0;
 
 	if (!realpath("/proc/self/exe", strchr(program, 0)))
 		return fail(RF_EXIT_IO, "Failed to find the file of this program: %m");
-	for (const struct spec_mount *m = r->mount; !rc && m < r->mount + r->mounts.count;
-	     m++) {
-		const char *argv[16 + SPEC_UNITS_MAX] = {
-			"env",         tool.quiet ? "QUIET=1" : "QUIET=",
-			program,       "unshare",
-			"--mount",     "sh",
-			"-s",          step,
-			m->directory,  m->device,
-			r->copy_label, m->is_new ? "new" : "installed"};
+	snprintf(label, sizeof(label), "rf-copy-%u", s->config.node);
+	for (unsigned i = 0; !rc && i < w->mounts; i++) {
+		const char *path = w->mount[i].path;
+		char *binds = describe_binds(s, i);
+		const char *argv[16 + RF_SERVICE_UNITS_MAX] = {
+			"env",
+			tool.quiet ? "QUIET=1" : "QUIET=",
+			program,
+			owner,
+			binds,
+			"unshare",
+			"--mount",
+			"sh",
+			"-s",
+			action,
+			path,
+			device,
+			label,
+			setup_has_directory(&s->installed, path) ? "installed" : "new"};
 
-		for (unsigned i = 0; i < r->members; i++)
-			argv[12 + i] = r->member[i];
+		snprintf(owner, sizeof(owner), "OWNER=%s", find_owner(s, path, text));
+		setup_find_device(s, i, device);
+		for (unsigned k = 0; k < w->units; k++)
+			argv[14 + k] = w->unit[k];
 		rc = run_data_script(argv, NULL);
+		free(binds);
 	}
 	return rc;
 }

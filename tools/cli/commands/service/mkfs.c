@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Creates the filesystems of a service on the fenced devices, but only on blank devices. */
+/* Examines the fenced devices of a service, and creates filesystems on the blank ones. */
 #include <blkid/blkid.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <stdio.h>
 #include <unistd.h>
 
-#include "tools/cli/lib/service/spec.h"
-#include "tools/cli/output.h"
-#include "tools/cli/lib/hosts/hosts.h"
+#include "setup.h"
 
 #define MKFS_TIMEOUT_MS 3600000
 #define CHUNK_BYTES 65536
 /* The test for data reads this many chunks at the start, at the end and across the device. */
 #define SAMPLE_CHUNKS 32
+#define PARTITION_TABLE "a partition table"
 
 /* Returns 1 if a sample of the device contains data, 0 if it is all zeros, or -1 after an
  * error. */
@@ -50,7 +50,7 @@ static bool identify_device_data(int fd, char *type, size_t bytes)
 	 */
 	rc = rc ? -1 : blkid_do_safeprobe(probe);
 	if (!rc && blkid_probe_lookup_value(probe, "TYPE", &name, NULL))
-		name = "a partition table";
+		name = PARTITION_TABLE;
 	if (rc == 1 && !(rc = sample_device_data(fd)))
 		name = "";
 	snprintf(type, bytes, "%s", name);
@@ -58,73 +58,138 @@ static bool identify_device_data(int fd, char *type, size_t bytes)
 	return rc != -1;
 }
 
-static int check_mkfs_device(const struct service_spec *r, const char *device, bool *is_blank)
+static int check_features(const struct setup *s, const char *device, const char *type)
 {
-	int fd = open(device, O_RDONLY | O_CLOEXEC), rc = 0;
+	struct setup_features found;
+	const int rc = setup_find_new_features(device, type, s->oldest_kernel, &found);
+
+	if (rc || !*found.text)
+		return rc;
+	return fail(s->is_forced ? 0 : RF_EXIT_UNSAFE,
+		    "%sThe filesystem on %s has %s, so a failover to that host would fail. "
+		    "Upgrade that host first. If its kernel has a backport, add --force.",
+		    s->is_forced ? "Warning: " : "", device, found.text);
+}
+
+/* Explains why a device whose contents are `type` cannot be mounted, or formatted as wanted. */
+static int refuse_device(const struct setup *s, const char *device, const char *type)
+{
+	if (!*type)
+		return fail(RF_EXIT_CONFIG,
+			    "No filesystem was found on %s, which is blank. Add --mkfs xfs.",
+			    device);
+	if (!strcmp(type, PARTITION_TABLE))
+		return fail(
+			RF_EXIT_UNSAFE,
+			"%s contains a partition table, but ringfence mounts only a whole "
+			"device or a logical volume. Its data is unchanged. Use another LUN "
+			"for volume %s, mount the partition on this host, and move its "
+			"files with --mkfs xfs --copy.",
+			device, s->wanted.volume);
+	if (!strcmp(type, "LVM2_member"))
+		return fail(
+			RF_EXIT_UNSAFE,
+			"%s belongs to an LVM volume group. Add --vg GROUP, and use --mount "
+			"LV:PATH.",
+			device);
+	if (!strcmp(type, "xfs") || !strcmp(type, "ext4"))
+		return fail(
+			RF_EXIT_UNSAFE,
+			"%s already contains %s, so no filesystem was created. To use the "
+			"existing filesystem, omit --mkfs. To erase the data, run mkfs.%s on "
+			"this device yourself.",
+			device, type, s->mkfs);
+	return fail(
+		RF_EXIT_UNSAFE,
+		"%s already contains %s, but only ext4 and xfs are supported. Copy any data "
+		"that you need, and run mkfs.%s on this device yourself. A new disk in a "
+		"cloud can contain random data.",
+		device, type, s->mkfs ?: "xfs");
+}
+
+static int check_device(const struct setup *s, const char *device, bool *is_blank)
+{
+	const int fd = open(device, O_RDONLY | O_CLOEXEC);
 	char type[64] = "";
+	int rc = 0;
 
 	if (fd < 0 || !identify_device_data(fd, type, sizeof(type)))
 		rc = fail(RF_EXIT_IO,
 			  "%s: Failed to check the device for existing data: %m. No filesystem "
 			  "was created.",
 			  device);
-	else if (*type && strcmp(type, r->mkfs))
-		rc = fail(RF_EXIT_UNSAFE,
-			  "%s already contains %s, so no filesystem was created and the "
-			  "service was not started. To use an existing filesystem, omit "
-			  "--mkfs. To erase the data, run mkfs.%s on this device yourself. A "
-			  "new disk in a cloud can contain random data.",
-			  device, type, r->mkfs);
-	else if (*type)
-		note("%s already contains an %s filesystem, which is kept.", device, type);
-	*is_blank = !*type;
 	if (fd >= 0)
 		close(fd);
-	return rc;
+	*is_blank = !*type;
+	if (rc || (s->mkfs && *is_blank))
+		return rc;
+	if (s->mkfs ? strcmp(type, s->mkfs) : strcmp(type, "xfs") && strcmp(type, "ext4"))
+		return refuse_device(s, device, type);
+	if (s->mkfs)
+		note("%s already contains an %s filesystem, which is kept.", device, type);
+	return check_features(s, device, type);
 }
 
-static int run_mkfs(const char *type, const char *device, const char *label)
+/* `avoided` is NULL for a blank device. Otherwise the new filesystem is created again. */
+static int run_mkfs(const char *type, const char *device, const char *label,
+		    const struct setup_features *avoided)
 {
-	/* A blank device needs no discard, which can take minutes on an array. */
-	struct host_command command = {
-		.argv = strcmp(type, "xfs")
-				? HOST_ARGV("mkfs.ext4", "-q", "-E", "nodiscard", "-L", label,
-					    device)
-				: HOST_ARGV("mkfs.xfs", "-q", "-K", "-L", label, device),
-		.timeout_ms = MKFS_TIMEOUT_MS};
-	int status = host_run(hosts_local(), &command, NULL);
+	const bool is_xfs = !strcmp(type, "xfs");
+	const char *argv[32] = {is_xfs ? "mkfs.xfs" : "mkfs.ext4", "-q", "-L", label,
+				/* A blank device needs no discard, which can take minutes. */
+				is_xfs ? "-K" : "-Enodiscard"};
+	const struct host_command command = {.argv = argv, .timeout_ms = MKFS_TIMEOUT_MS};
+	unsigned count = 5;
+	int status;
 
-	if (status)
-		return host_report_failure(hosts_local(), status, "create the filesystem");
-	out_note_change(true);
-	note("Created an %s filesystem on %s.", type, device);
-	return 0;
+	if (avoided)
+		argv[count++] = is_xfs ? "-f" : "-F";
+	for (unsigned i = 0; avoided && i < avoided->mkfs_options; i++)
+		argv[count++] = avoided->mkfs_option[i];
+	argv[count] = device;
+	status = host_run(hosts_local(), &command, NULL);
+	return status ? host_report_failure(hosts_local(), status, "create the filesystem") : 0;
 }
 
-/* Starts the unit that precedes the first mount, and with it the devices and the volume group.
+/*
+ * mkfs rejects an option for a feature that it does not know, so only its first result shows
+ * which features must be disabled.
  */
-static int start_block_devices(const struct service *s)
+static int create_filesystem(const struct setup *s, const char *device)
 {
-	char mount[UNIT_NAME_BYTES], unit[UNIT_NAME_BYTES], previous[UNIT_NAME_BYTES] = "";
+	struct setup_features found;
+	char label[24] = "";
+	int rc;
 
-	snprintf(mount, sizeof(mount), "ringfence-%s-mount.service", s->name);
-	for (unsigned i = 0;
-	     i < s->files && service_file_unit(&s->file[i], unit) && strcmp(unit, mount); i++)
-		strcpy(previous, unit);
-	return systemctl_run("start", previous);
+	/* No host may start the service on the empty filesystem. */
+	if (s->copies)
+		snprintf(label, sizeof(label), "rf-copy-%u", s->config.node);
+	out_note_change(true);
+	rc = run_mkfs(s->mkfs, device, label, NULL)
+		     ?: setup_find_new_features(device, s->mkfs, s->oldest_kernel, &found);
+	if (!rc && found.mkfs_options) {
+		note("The filesystem gets only the features of Linux %u.%u, the oldest kernel "
+		     "of the cluster.",
+		     s->oldest_kernel / 1000, s->oldest_kernel % 1000);
+		rc = run_mkfs(s->mkfs, device, label, &found);
+	}
+	if (!rc)
+		note("Created an %s filesystem on %s.", s->mkfs, device);
+	return rc ?: check_features(s, device, s->mkfs);
 }
 
-int spec_create_filesystems(const struct service_spec *r, const struct service *s)
+int setup_create_filesystems(const struct setup *s)
 {
-	bool is_blank[SPEC_ITEMS_MAX] = {false};
-	int rc = start_block_devices(s);
+	char device[RF_SERVICE_ITEMS_MAX][PATH_MAX];
+	bool is_blank[RF_SERVICE_ITEMS_MAX] = {false};
+	int rc = 0;
 
-	for (unsigned i = 0; !rc && r->mkfs && i < r->mounts.count; i++)
-		rc = check_mkfs_device(r, r->mount[i].device, &is_blank[i]);
-	for (unsigned i = 0; !rc && i < r->mounts.count; i++)
-		/* An installed service must not start on the empty filesystem. */
+	for (unsigned i = 0; !rc && i < s->wanted.mounts; i++) {
+		setup_find_device(s, i, device[i]);
+		rc = check_device(s, device[i], &is_blank[i]);
+	}
+	for (unsigned i = 0; !rc && i < s->wanted.mounts; i++)
 		if (is_blank[i])
-			rc = run_mkfs(r->mkfs, r->mount[i].device,
-				      r->copies && !r->mount[i].is_new ? r->copy_label : "");
+			rc = create_filesystem(s, device[i]);
 	return rc;
 }

@@ -4,31 +4,32 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdlib.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "daemon/service/service_parts.h"
+#include "daemon/service/text_file.h"
 #include "originals.h"
 
-/* steps/local-data also uses these two names. */
+/* The script local-data also uses these two names. */
 #define OUTDATED_NAME "ringfence-outdated"
-/* This prefix and a directory, with % for /, name a file that exists until the copy is
- * complete. */
+/* This prefix and a directory, with % for /, name the mark of originals_mark_current(). */
 #define COPY_MARKER_PREFIX "/var/lib/ringfence/copying"
-#define GUARD_PATH UNITS_DIR "/%s.d/after-ringfence.conf"
 
 /* Returns true unless the directory is certainly outside the filesystems of the service. */
-static bool may_be_on_volume(const struct service_spec *r, int directory)
+static bool may_be_on_volume(const struct setup *s, int directory)
 {
 	struct stat st, device;
+	char path[PATH_MAX];
 
 	if (fstat(directory, &st))
 		return true;
-	for (unsigned i = 0; i < r->mounts.count; i++)
-		if (stat(r->mount[i].device, &device) || device.st_rdev == st.st_dev)
+	for (unsigned i = 0; i < s->wanted.mounts; i++) {
+		setup_find_device(s, i, path);
+		if (stat(path, &device) || device.st_rdev == st.st_dev)
 			return true;
+	}
 	return false;
 }
 
@@ -63,78 +64,48 @@ static void move_entries(DIR *directory, const char *path)
 		note("The originals are now in %s/" OUTDATED_NAME ", below the mount.", path);
 }
 
-void originals_set_aside(const struct service_spec *r)
+void originals_set_aside(const struct setup *s)
 {
-	for (const struct spec_mount *m = r->mount; m < r->mount + r->mounts.count; m++) {
+	for (unsigned i = 0; i < s->wanted.mounts; i++) {
+		const char *path = s->wanted.mount[i].path;
 		/* A nested mount point has already moved with its parent. */
-		DIR *directory = opendir(m->directory);
+		DIR *directory = opendir(path);
 
 		if (!directory)
 			continue;
-		if (!may_be_on_volume(r, dirfd(directory)))
-			move_entries(directory, m->directory);
+		if (!may_be_on_volume(s, dirfd(directory)))
+			move_entries(directory, path);
 		closedir(directory);
 	}
 }
 
-/* Returns false unless the file is the unit of a mount. Otherwise stores its part and marker.
- */
-static bool load_mount(const struct service_file *f, struct service_part *part,
-		       char marker[PATH_MAX])
+static char *format_marker_path(const char *directory, char path[PATH_MAX])
 {
-	service_part_load(f, part);
-	if (part->kind != PART_FILESYSTEM)
-		return false;
-	snprintf(marker, PATH_MAX, COPY_MARKER_PREFIX "%s", part->directory);
-	for (char *slash = marker + strlen(COPY_MARKER_PREFIX); (slash = strchr(slash, '/'));)
+	snprintf(path, PATH_MAX, COPY_MARKER_PREFIX "%s", directory);
+	for (char *slash = path + strlen(COPY_MARKER_PREFIX); (slash = strchr(slash, '/'));)
 		*slash = '%';
-	return true;
+	return path;
 }
 
-int originals_guard_unit(const struct service *installed, const char *unit)
+int originals_mark_current(const struct setup *s)
 {
-	struct service_file guard;
-	FILE *text = check_alloc(open_memstream(&guard.text, &guard.bytes));
-	struct service_part part;
-	char marker[PATH_MAX];
-	unsigned mounts = 0;
-	int rc = 0;
+	char path[PATH_MAX], error[RF_SERVICE_ERROR_BYTES];
+	const char *directory;
 
-	snprintf(guard.path, sizeof(guard.path), GUARD_PATH, unit);
-	fprintf(text,
-		"# The data of this unit is on ringfence volume %s, so any local files are "
-		"outdated.\n# Mount the data, or restore it and delete this file.\n[Unit]\n",
-		installed->volume);
-	/* After an interrupted copy, the local files are still the only data. */
-	for (unsigned i = 0; i < installed->files; i++)
-		if (load_mount(&installed->file[i], &part, marker) && access(marker, F_OK)) {
-			fprintf(text, "AssertPathIsMountPoint=%s\n", part.directory);
-			mounts++;
-		}
-	fclose(text);
-	if (mounts && !(rc = service_file_write(&guard)))
-		note("%s starts only while its data is mounted, because local files would be "
-		     "outdated. After you have restored the data locally, delete %s and run "
-		     "`systemctl daemon-reload`.",
-		     unit, guard.path);
-	free(guard.text);
-	return rc;
+	for (unsigned i = 0; (directory = rf_service_directory(&s->wanted, i)); i++)
+		if (!setup_has_directory(&s->installed, directory) &&
+		    rf_text_file_write(format_marker_path(directory, path), "", error) < 0)
+			return fail(RF_EXIT_IO, "%s", error);
+	return 0;
 }
 
-int originals_release_unit(const char *unit)
+void originals_forget_marks(const struct rf_service *service, const struct rf_service *except)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX], error[RF_SERVICE_ERROR_BYTES];
+	const char *directory;
 
-	snprintf(path, sizeof(path), GUARD_PATH, unit);
-	return service_file_remove(path);
-}
-
-void originals_forget_copies(const struct service *s)
-{
-	struct service_part part;
-	char marker[PATH_MAX];
-
-	for (unsigned i = 0; i < s->files; i++)
-		if (load_mount(&s->file[i], &part, marker))
-			unlink(marker);
+	for (unsigned i = 0; (directory = rf_service_directory(service, i)); i++)
+		if (!(except && setup_has_directory(except, directory)) &&
+		    rf_text_file_remove(format_marker_path(directory, path), error) < 0)
+			fail(0, "%s", error);
 }

@@ -1,24 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Keeps programs away from the local files in a mount point after the data has moved to a
- * volume. Functions that return int print any error and return an exit code.
- */
+/* Keeps programs away from the local files in a mount point once the data is on a volume. */
 #ifndef RF_TOOLS_CLI_COMMANDS_SERVICE_ORIGINALS_H
 #define RF_TOOLS_CLI_COMMANDS_SERVICE_ORIGINALS_H
 
-#include "tools/cli/lib/service/files.h"
-#include "tools/cli/lib/service/spec.h"
+#include "setup.h"
 
 /* Moves the copied files into a subdirectory of each mount point. A failure is only noted. */
-void originals_set_aside(const struct service_spec *r);
+void originals_set_aside(const struct setup *s);
 /*
- * Lets a unit that leaves a service start only while the directories of the service are mount
- * points. Call this before any file of `installed` is removed.
+ * Records that the local files in each new directory are still the current data. A unit that
+ * leaves the service may then use them again (rf_service_sync_units()). Returns an exit code.
  */
-int originals_guard_unit(const struct service *installed, const char *unit);
-/* Removes that condition from a unit that belongs to a service again. */
-int originals_release_unit(const char *unit);
-/* Forgets any interrupted copy into the mounts of a service. */
-void originals_forget_copies(const struct service *s);
+int originals_mark_current(const struct setup *s);
+/* Removes the marks of a service, but not those of the service `except`, which may be NULL. */
+void originals_forget_marks(const struct rf_service *service, const struct rf_service *except);
 
 #endif

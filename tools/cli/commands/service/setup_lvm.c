@@ -5,10 +5,12 @@
  */
 #include "setup_lvm.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "tools/cli/lib/service/all_hosts.h"
 #include "daemon/lib/sys/helper.h"
+#include "daemon/service/definition.h"
 #include "tools/cli/lib/disk/default_disks.h"
 #include "tools/cli/output.h"
 #include "tools/common/control_client.h"
@@ -96,10 +98,14 @@ int setup_lvm(const struct lvm_request *request)
 	struct lvm_request r = *request;
 	const struct rf_config_volume *pool = NULL;
 	struct json_object *doc, *rows, *row;
+	static struct rf_service scratch; /* Its key `vg` has the rules for the name. */
+	char error[RF_SERVICE_ERROR_BYTES];
 	int rc;
 
 	disk_config_path = r.config_path;
-	rc = spec_check_lvm_name("volume group", r.vg) ?: disk_find_pool(r.pool, &pool);
+	if (rf_service_set(&scratch, "vg", r.vg, error))
+		return fail(RF_EXIT_BAD_VALUE, "%s", error);
+	rc = disk_find_pool(r.pool, &pool);
 	if (!pool)
 		return rc;
 	if (!rf_config_has_only_reservation(pool))

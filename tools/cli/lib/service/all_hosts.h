@@ -1,22 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Runs `ringfence setup --local` on every host of the cluster. */
+/* Passes on the messages and the results of steps that run on the hosts. */
 #ifndef RF_TOOLS_CLI_LIB_SERVICE_ALL_HOSTS_H
 #define RF_TOOLS_CLI_LIB_SERVICE_ALL_HOSTS_H
 
-#include "spec.h"
 #include "tools/cli/lib/hosts/membership.h"
 
-struct setup_request {
-	struct service_spec *spec;
-	const struct opt
-		*opts; /* Lists the options, whose current values each host receives. */
-	uint32_t
-		leader; /* Holds the node that creates and starts the service, or 0 for none. */
-	bool is_removal, is_check_only;
-};
-
-/* Checks all hosts, then changes all hosts, and prints the result. Returns an exit code. */
-int setup_all_hosts(const struct setup_request *request);
+/* Reads a configuration for its list of hosts. The list is empty if the file is unusable. */
+void service_load_hosts(struct rf_config *config, const char *path);
 /* Prints the messages of a command that ran on `host`, with the host's name on each line. */
 void service_relay_messages(const struct host *host, char *messages);
 /* Returns the exit code for a nonzero result of host_run(), and explains a failure of ssh. */

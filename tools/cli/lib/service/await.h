@@ -3,7 +3,6 @@
 #ifndef RF_TOOLS_CLI_LIB_SERVICE_AWAIT_H
 #define RF_TOOLS_CLI_LIB_SERVICE_AWAIT_H
 
-#include "files.h"
 #include "tools/common/status.h"
 
 /* The default time for a service to start, which includes its crash recovery. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Passes services between hosts as options of `ringfence setup service`. See copy.h. */
-#include <net/if.h>
+/* Passes the files of the services between hosts. See copy.h. */
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,82 +8,56 @@
 
 #include "all_hosts.h"
 #include "copy.h"
-#include "daemon/service/service_definition.h"
+#include "daemon/service/local_request.h"
 #include "tools/cli/output.h"
-
-#define INTERFACE_OPTION "--interface="
-
-static void export_option(void *options, const char *name, const char *value, bool is_essential)
-{
-	char *option;
-
-	(void)is_essential;
-	if (asprintf(&option, "--%s=%s", name, value) < 0)
-		check_alloc(NULL);
-	json_object_array_add(options, json_object_new_string(option));
-	free(option);
-}
-
-struct json_object *service_export_options(const struct service *s)
-{
-	struct json_object *options = check_alloc(json_object_new_array());
-
-	service_for_each_option(s, export_option, options);
-	return options;
-}
-
-static void export_service(const struct service *s, void *list)
-{
-	struct json_object *row = out_row(list);
-
-	out_text(row, "name", s->name);
-	out_int(row, "checksums", service_get_checksums(s));
-	json_object_object_add(row, "options", service_export_options(s));
-}
 
 void service_export_all(struct json_object *list)
 {
-	service_for_each(export_service, list);
+	char error[RF_SERVICE_ERROR_BYTES], *text;
+	struct rf_service_list all;
+
+	if (rf_service_load_all(&all, 0, error))
+		fail(0, "%s", error);
+	for (const struct rf_service_entry *e = all.entry; e < all.entry + all.count; e++) {
+		struct json_object *row;
+
+		if (!e->is_usable)
+			continue;
+		if (*e->problem || rf_service_read(e->service.name, &text, error))
+			text = rf_service_format(&e->service);
+		row = out_row(list);
+		out_text(row, "name", e->service.name);
+		out_text(row, "text", text);
+		free(text);
+	}
+	rf_service_list_free(&all);
 }
 
 /* A running service counts as current, because the other host has then missed its change. */
-static bool is_service_current(const char *name, struct json_object *row)
+static bool is_service_current(const char *name, const char *text)
 {
-	static struct service s;
-	bool is_running;
+	char error[RF_SERVICE_ERROR_BYTES], ready[PATH_MAX], *installed;
+	bool is_current;
 
-	if (service_load(&s, name))
+	if (rf_service_read(name, &installed, error))
 		return false;
-	for (unsigned i = 0; i < s.files; i++)
-		if (access(s.file[i].path, F_OK))
-			return false;
-	return service_get_checksums(&s) == json_row_number(row, "checksums") ||
-	       (!systemd_query_own_unit(name, ".target", &is_running) && is_running);
+	snprintf(ready, sizeof(ready), RF_SERVICES_RUN_DIR "/%s/" RF_SERVICE_READY_FILE, name);
+	is_current = !strcmp(installed, text) || !access(ready, F_OK);
+	free(installed);
+	return is_current;
 }
 
-int service_import(const char *name, struct json_object *options, bool is_forced)
+static int import_service(const char *name, const char *text)
 {
-	const char *argv[4 * SERVICE_FILES_MAX] = {"ringfence",    "setup",     "--local",
-						   "--no-start",   "service",   name,
-						   "--drop-mount", "--restart", "--force"};
-	const struct host_command command = {.argv = argv, .timeout_ms = HOST_STEP_MS};
-	struct json_object *option;
-	size_t count = is_forced ? 9 : 7;
+	const struct host_command command = {
+		HOST_ARGV("ringfence", "service", "apply", "--local", "--drop-mount", "-"),
+		text, strlen(text), HOST_STEP_MS, .captures_errors = true};
 
-	for (size_t i = 0; count < sizeof(argv) / sizeof(*argv) - 1 &&
-			   (option = json_row_item(options, NULL, i));
-	     i++) {
-		const char *text = json_object_get_string(option);
-
-		/*
-		 * If this host names its interfaces differently, the subnet selects the
-		 * interface.
-		 */
-		if (strncmp(text, INTERFACE_OPTION, strlen(INTERFACE_OPTION)) ||
-		    if_nametoindex(text + strlen(INTERFACE_OPTION)))
-			argv[count++] = text;
-	}
-	argv[count] = NULL;
+	if (!*text)
+		return fail(RF_EXIT_CONFIG,
+			    "Service %s was not copied, because the other host runs release "
+			    "0.4.0. Upgrade that host, and repeat the command.",
+			    name);
 	return service_relay_step(hosts_local(), "install a service", &command, NULL);
 }
 
@@ -93,13 +67,13 @@ int service_import_all(struct json_object *list, bool is_dry_run, unsigned *inst
 	int first_rc = 0;
 
 	for (size_t i = 0; (row = json_row_item(list, NULL, i)); i++) {
-		const char *name = json_row_text(row, "name");
-		struct json_object *options = json_object_object_get(row, "options");
+		const char *name = json_row_text(row, "name"),
+			   *text = json_row_text(row, "text");
 		int rc;
 
-		if (is_service_current(name, row))
+		if (is_service_current(name, text))
 			continue;
-		rc = is_dry_run ? 0 : service_import(name, options, false);
+		rc = is_dry_run ? 0 : import_service(name, text);
 		*installed += !rc;
 		first_rc = first_rc ?: rc;
 	}
