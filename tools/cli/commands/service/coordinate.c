@@ -8,6 +8,7 @@
 #include "setup.h"
 #include "tools/cli/lib/service/all_hosts.h"
 #include "tools/cli/lib/service/await.h"
+#include "tools/cli/lib/service/request.h"
 
 #define CHECK_TIMEOUT_MS 300000
 /* A unit that one host adds can bring further units on another. */
@@ -352,6 +353,18 @@ static int change_hosts(const struct setup *s, struct json_object *doc)
 	return first_rc ?: rc;
 }
 
+/* A later service with this name must not inherit the stop. */
+static int forget_stop(const struct setup *s)
+{
+	struct service_receipt receipt;
+
+	for (uint32_t i = 0; s->is_installed && !is_alone(s) && i < hosts.count; i++)
+		if (json_row_flag(check[i].json, "stopped"))
+			return service_request_record(s->installed.volume, s->name,
+						      RF_ACTION_START, "removed", &receipt);
+	return 0;
+}
+
 static void print_advice(const struct setup *s, struct json_object *doc)
 {
 	const bool is_running = json_row_flag(doc, "running");
@@ -402,7 +415,9 @@ int setup_all_hosts(struct setup *s, bool keeps_ids)
 			  "The service is installed, but no host led volume %s during its "
 			  "installation. Run the command again.",
 			  s->wanted.volume);
-	if (!rc && !s->is_check_only && !s->is_removal)
+	if (!rc && !s->is_check_only && s->is_removal)
+		rc = forget_stop(s);
+	else if (!rc && !s->is_check_only)
 		print_advice(s, doc);
 	out_end(doc);
 	return rc;

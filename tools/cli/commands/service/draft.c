@@ -88,8 +88,9 @@ static bool is_key_cleared(struct json_object *options, const char *key)
 static bool is_key_replaced(const struct setup *s, struct json_object *options, const char *key)
 {
 	/* The command has chosen these values itself, and could choose others now. */
-	const bool is_derived = !strcmp(key, "volume") || !strcmp(key, "id") || !strcmp(key, "profile") ||
-				(!strcmp(key, "gateway") && json_object_object_get(options, "address"));
+	const bool is_derived =
+		!strcmp(key, "volume") || !strcmp(key, "id") || !strcmp(key, "profile") ||
+		(!strcmp(key, "gateway") && json_object_object_get(options, "address"));
 
 	if (s->resets && !is_derived)
 		return true;

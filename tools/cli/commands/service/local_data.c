@@ -170,7 +170,10 @@ int setup_check_local_data(const struct setup *s, struct json_object *survey)
 
 	/* A server may have further directories, such as a share that is meant to be local. */
 	if (rc == RF_EXIT_CANNOT_TELL)
-		rc = s->is_forced || s->is_installed ? 0 : fail(RF_EXIT_UNSAFE, "If that directory need not move, add --force.");
+		rc = s->is_forced || s->is_installed
+			     ? 0
+			     : fail(RF_EXIT_UNSAFE,
+				    "If that directory need not move, add --force.");
 	for (unsigned i = 0; !rc && (directory = rf_service_directory(w, i)); i++) {
 		const struct rf_service_bind *bind =
 			i < w->mounts ? NULL : &w->bind[i - w->mounts];

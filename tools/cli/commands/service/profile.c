@@ -135,7 +135,8 @@ int setup_apply_profiles(struct setup *s, bool may_add_mount)
 
 	for (unsigned i = 0; !rc && i < profiles.count; i++)
 		rc = add_profile_units(s, strdupa(profiles.profile[i].add_unit));
-	if (!rc && !s->wanted.mounts && may_add_mount && (is_new || s->installed.mounts || s->mkfs || s->copies))
+	if (!rc && !s->wanted.mounts && may_add_mount &&
+	    (is_new || s->installed.mounts || s->mkfs || s->copies))
 		rc = add_default_mount(s);
 	for (unsigned i = 0; !rc && s->wanted.mounts && i < profiles.count; i++)
 		rc = add_profile_binds(s, &profiles.profile[i]);

@@ -24,7 +24,7 @@ struct setup {
 	bool copies, copies_links, replaces_local, may_restart, drops_mount, skips_start;
 	bool is_forced, is_removal;
 	bool is_local, is_check_only, is_step;
-	bool resets; /* The keys that no option sets return to their defaults. */
+	bool resets;      /* The keys that no option sets return to their defaults. */
 	bool is_verbatim; /* The text is given, so the surveys add nothing to it. */
 
 	struct rf_config config;
