@@ -10,6 +10,7 @@
 #define MONITOR_INTERVAL_MS 1000
 #define REHEARSAL_INTERVAL_MS 5000
 #define PROBE_INTERVAL_MS 2000
+#define PREPARATION_INTERVAL_MS 60000
 /* A task that blocks for this long beyond its own limits loses its process. */
 #define STUCK_MS 60000
 /* The periodic tasks wait this long for a start or a stop, which needs the CPU. */
@@ -93,15 +94,26 @@ static void collect_check(struct service *s)
 	struct worker *w = &s->worker[WORKER_CHECK];
 	const enum task_kind task = worker_collect(w);
 
-	if (task == TASK_CHECK && w->start_ms >= s->check_request_ms) {
+	if (task && !w->reply.has_died)
+		s->has_check = w->reply.has_check;
+	if (task == TASK_CHECK && w->start_ms >= s->check_request_ms)
 		machine_on_check(s->m, &s->context.service,
 				 w->reply.has_died ? RF_CHECK_UNKNOWN
 						   : (enum rf_check_result)w->reply.result,
 				 w->reply.text, supervisor.now_ms);
+}
+
+static void collect_rehearsal(struct service *s)
+{
+	const struct task_reply *r = &s->worker[WORKER_REHEARSAL].reply;
+	const enum task_kind task = worker_collect(&s->worker[WORKER_REHEARSAL]);
+
+	if (task == TASK_REHEARSE && !r->result) {
+		s->findings = r->findings;
+		s->rehearsal_ms = supervisor.now_ms;
 	} else if (task == TASK_PROBE) {
-		s->probe_failures =
-			w->reply.result && !w->reply.has_died ? s->probe_failures + 1 : 0;
-		snprintf(s->probe_text, sizeof(s->probe_text), "%.319s", w->reply.text);
+		s->probe_failures = r->result && !r->has_died ? s->probe_failures + 1 : 0;
+		snprintf(s->probe_text, sizeof(s->probe_text), "%.319s", r->text);
 	}
 	if (!(s->orders.flags & RF_ORDER_RUNS_ELSEWHERE))
 		s->probe_failures = 0;
@@ -126,17 +138,13 @@ static void end_stuck_task(struct service *s, enum worker_role role)
 void background_collect(struct service *s)
 {
 	struct worker *monitor = &s->worker[WORKER_MONITOR];
-	struct worker *rehearsal = &s->worker[WORKER_REHEARSAL];
 	const enum task_kind task = worker_collect(monitor);
 
 	if (task == TASK_FIND_MEMBERS)
 		apply_members(s, &monitor->reply);
 	else if (task == TASK_OBSERVE && !monitor->reply.has_died)
 		apply_observation(s, monitor);
-	if (worker_collect(rehearsal) && !rehearsal->reply.result) {
-		s->findings = rehearsal->reply.findings;
-		s->rehearsal_ms = supervisor.now_ms;
-	}
+	collect_rehearsal(s);
 	collect_check(s);
 	for (enum worker_role role = WORKER_MONITOR; role < WORKER_ROLES; role++)
 		end_stuck_task(s, role);
@@ -184,29 +192,36 @@ static void submit_monitor_task(struct service *s)
 	}
 }
 
+/* The preparation also finds a profile that was added. */
 static void submit_check_task(struct service *s)
 {
-	struct worker *w = &s->worker[WORKER_CHECK];
-
-	if (!worker_is_idle(w))
+	if (!worker_is_idle(&s->worker[WORKER_CHECK]))
 		return;
 	if (s->m->is_checking)
 		service_submit(s, WORKER_CHECK, (struct task_request){.kind = TASK_CHECK});
-	else if (s->has_members && !w->start_ms)
+	else if (s->has_members && is_task_due(s, WORKER_CHECK, PREPARATION_INTERVAL_MS))
 		service_submit(s, WORKER_CHECK,
 			       (struct task_request){.kind = TASK_PREPARE_CHECK});
-	else if (s->orders.flags & RF_ORDER_RUNS_ELSEWHERE && s->volume->role == LEAD_NONE &&
-		 s->context.service.addresses &&
-		 is_task_due(s, WORKER_CHECK, PROBE_INTERVAL_MS))
-		service_submit(s, WORKER_CHECK, (struct task_request){.kind = TASK_PROBE});
+}
+
+static void submit_rehearsal_task(struct service *s)
+{
+	if (!s->is_prepared || supervisor.is_shutdown ||
+	    !worker_is_idle(&s->worker[WORKER_REHEARSAL]) || is_in_a_hurry(s))
+		return;
+	if (has_time_come(s->next_rehearsal_ms)) {
+		s->next_rehearsal_ms = supervisor.now_ms + REHEARSAL_INTERVAL_MS;
+		service_submit(s, WORKER_REHEARSAL, (struct task_request){.kind = TASK_REHEARSE});
+	} else if (s->orders.flags & RF_ORDER_RUNS_ELSEWHERE && s->volume->role == LEAD_NONE &&
+		   s->context.service.addresses &&
+		   is_task_due(s, WORKER_REHEARSAL, PROBE_INTERVAL_MS)) {
+		service_submit(s, WORKER_REHEARSAL, (struct task_request){.kind = TASK_PROBE});
+	}
 }
 
 void background_submit(struct service *s)
 {
 	submit_monitor_task(s);
 	submit_check_task(s);
-	if (s->is_prepared && !supervisor.is_shutdown &&
-	    is_task_due(s, WORKER_REHEARSAL, REHEARSAL_INTERVAL_MS))
-		service_submit(s, WORKER_REHEARSAL,
-			       (struct task_request){.kind = TASK_REHEARSE});
+	submit_rehearsal_task(s);
 }

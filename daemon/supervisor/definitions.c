@@ -169,7 +169,9 @@ static void finish_sync(void)
 	if (!load_services())
 		sync_ms = supervisor.now_ms + FAILURE_RETRY_MS;
 	supervisor.awaits_files = false;
-	supervisor.has_services = supervisor.has_reloaded = true;
+	supervisor.has_services = true;
+	each_service (s)
+		s->needs_members = true;
 }
 
 static void synchronize_units(void)
@@ -185,6 +187,9 @@ static void synchronize_units(void)
 		supervisor.awaits_files = true;
 		sync_ms = supervisor.now_ms + (supervisor.has_services ? SETTLE_MS : 0);
 	}
+	/* The reload may have added a unit behind an umbrella unit, which needs a guard. */
+	if (supervisor.has_reloaded && supervisor.services && !sync_ms)
+		sync_ms = supervisor.now_ms + SETTLE_MS;
 	if (!sync_ms && supervisor.has_daemon && !is_converted && worker_is_idle(&syncer))
 		sync_ms = supervisor.now_ms;
 	if (!sync_ms || !worker_is_idle(&syncer) || !has_time_come(sync_ms))
@@ -225,7 +230,7 @@ static void apply_change(struct service *s)
 	s->changed = NULL;
 	s->is_replaced = s->is_prepared = false;
 	s->needs_members = s->m->addresses.is_outdated = true;
-	s->rehearsal_ms = 0;
+	s->next_rehearsal_ms = 0;
 	if (s->m->is_exhausted)
 		machine_revive(s->m);
 }

@@ -188,7 +188,6 @@ void service_act(struct service *s)
 				       (struct task_request){.kind = TASK_ADOPT});
 		return;
 	}
-	s->needs_members |= supervisor.has_reloaded;
 	s->is_held = run_file_exists(s, RF_SERVICE_HOLD_FILE);
 	if (s->is_held && s->volume->leadership == LEAD_ACTIVE)
 		has_time_come(supervisor.now_ms + HOLD_POLL_MS);

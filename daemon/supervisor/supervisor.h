@@ -130,6 +130,7 @@ struct service {
 	struct observation observed;
 	struct findings findings;
 	long long rehearsal_ms; /* The time at which `findings` were received; 0 = never. */
+	long long next_rehearsal_ms;
 	unsigned probe_failures;
 	char probe_text[RF_CHECK_TEXT_BYTES];
 

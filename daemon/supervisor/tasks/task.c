@@ -224,6 +224,8 @@ size_t task_run(const struct task_context *c, const struct task_request *q,
 		return head + sizeof(r->findings);
 	default:
 		r->result = run_plain_task(c, q, r->text);
+		r->has_check = (q->kind == TASK_CHECK || q->kind == TASK_PREPARE_CHECK) &&
+			       rf_check_exists(get_check(&c->service));
 		return head;
 	}
 }
