@@ -19,8 +19,10 @@ expect_exit 0 rf verify --cluster lab "$LAB/image"
 expect_exit 0 rf slots --config "$LAB/missing.conf" "$LAB_AREA"
 expect_exit 64 rf repair --yes --config "$conf" --replace "$LAB/image"
 printf '[volume other]\narea = %s\nfence = expiry\n' "$LAB/image" | cat "$conf" - >"$LAB/two.conf"
-expect_exit 64 rf slots --config "$LAB/two.conf"
-expect_output 'defines 2 quorum areas'
+expect_exit 0 rf slots --config "$LAB/two.conf"
+expect_output '^Quorum area of other:'
+expect_exit 64 rf change --config "$LAB/two.conf" --volume-add third --offline
+expect_output 'applies to one quorum area'
 expect_exit 0 rf change --config "$conf" --volume-grow vol0 --offline --dry-run
 expect_output 'ringfence grow'
 

@@ -196,6 +196,12 @@ void out_begin(void)
 	atexit(out_finish);
 }
 
+void out_begin_in_child(void)
+{
+	if (report)
+		out_begin();
+}
+
 void out_set_changed(bool has_changed)
 {
 	if (report)

@@ -76,6 +76,8 @@ struct json_object *json_row_item(struct json_object *row, const char *key, size
  */
 void out_begin(void);
 void out_finish(void);
+/* Gives a child process a report of its own, if the command has one. */
+void out_begin_in_child(void);
 /* Undoes out_begin() for a form of the command that changes nothing. */
 void out_discard_report(void);
 /* Records a change if `has_changed` is true. A dry run records what it would change. */

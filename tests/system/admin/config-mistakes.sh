@@ -30,7 +30,7 @@ await_mistake() {
 }
 
 correct() {
-	each "rm -f /etc/ringfence/conf.d/50-*; cat /root/good >$CONF; chmod 644 $CONF; ringfence reload"
+	each "rm -f /etc/ringfence/conf.d/50-*; cat /etc/good.conf >$CONF; chmod 644 $CONF; ringfence reload"
 	must 30 "the fault clears" eval '! status_has a config-invalid && ! status_has b config-invalid'
 }
 
@@ -57,7 +57,7 @@ expect_exit 0 on b ringfence join a --ssh "$SSH"
 expect_exit 0 on a ringfence change --lease 5s --isolation 5s --suspect 3s --slot-timeout 5s
 expect_exit 0 on a ringfence "${SERVICE[@]}"
 expect_exit 0 on a ringfence move data --to a
-each "cp $CONF /root/good; mkdir -p /etc/ringfence/conf.d"
+each "cp $CONF /etc/good.conf; mkdir -p /etc/ringfence/conf.d"
 
 survives "printf '[log]\nlevle = info\n' >/etc/ringfence/conf.d/50-log.conf" '50-log.conf:2: Unknown key'
 survives "sed -i 's/^name = prod/name = prdo/' $CONF" "names cluster 'prdo'"
@@ -69,7 +69,7 @@ survives ": >$CONF" ringfence.conf
 survives "chmod 666 $CONF" 'unsafe permissions'
 
 # A reload saves the configuration too. The status warns without a restart, and commands still work.
-each "printf '[hooks]\ntimeout = 47 s\n' >>$CONF; ringfence reload; cp $CONF /root/good"
+each "printf '[hooks]\ntimeout = 47 s\n' >>$CONF; ringfence reload; cp $CONF /etc/good.conf"
 each "echo 'fence reservation' >>$CONF"
 await_mistake 'Syntax error'
 expect_exit 0 on a ringfence nodes
@@ -101,7 +101,7 @@ correct
 expect_exit 1 on b sh -c "systemctl stop ringfenced; sed -i 's/mpath-3601/mpath-36data1/; s/^fence/fnece/' $CONF; systemctl start ringfenced"
 expect_exit 0 on b journalctl -u ringfenced
 expect_output "no longer name its data device $DATA"
-expect_exit 0 on b sh -ec "cat /root/good >$CONF; systemctl start ringfenced"
+expect_exit 0 on b sh -ec "cat /etc/good.conf >$CONF; systemctl start ringfenced"
 
 # A later cluster must not inherit the copy.
 expect_exit 0 on a ringfence remove prod --yes

@@ -14,12 +14,12 @@ expect_exit 0 on b ringfence join a --ssh "$SSH"
 
 # The new key travels through standard input, which a terminal would echo.
 for setting in 'RequestTTY force' 'RemoteCommand tmux attach'; do
-	printf 'Host *\n%s\n' "$setting" >"$(host_root a)/root/.ssh/config"
+	printf 'Host *\n%s\n' "$setting" >"$(host_root a)${ROOT_KEY%/*}/config"
 	expect_exit 0 on a ringfence rotate-key </dev/null
 	expect "the keys differ after '$setting'" cmp "$(host_root a)/etc/ringfence/key" "$(host_root b)/etc/ringfence/key"
 	expect "the overridden attempt was reported: $(cat "$LAB/out")" [ "$(grep -c 'failed:' "$LAB/out")" = 0 ]
 done
-rm "$(host_root a)/root/.ssh/config"
+rm "$(host_root a)${ROOT_KEY%/*}/config"
 expect_exit 0 on a ringfence rotate-key --ssh "$SSH -tt" </dev/null
 
 # Plain ssh is tried after the stored command, and finds no server on port 22.

@@ -3,7 +3,7 @@
 #include "change.h"
 #include "config_steps.h"
 #include "tools/cli/output.h"
-#include "tools/cli/lib/disk/default_disks.h"
+#include "tools/cli/lib/disk/each_area.h"
 #include "tools/cli/timing_text.h"
 
 #include <string.h>
@@ -73,6 +73,7 @@ static const struct opt opts[] = {
 	 "Only update the configuration of this host: its data LUNs, or else the key area",
 	 OPT_FLAG, &is_local, NULL},
 	{HOSTS_OPT_SSH},
+	{OPT_DISK_VOLUME},
 	{OPT_DISK_CONFIG},
 	{"dry-run", NULL, "Show the plan without writing anything", OPT_DRY_RUN,
 	 &request.dry_run, NULL},
@@ -87,6 +88,49 @@ static const struct opt opts[] = {
 	{0},
 };
 
+static int change_one_area(int argc, char **argv)
+{
+	return change_run(&request, argc, argv);
+}
+
+/* Selects the area of the first configured volume that an option names. */
+static void select_area_of_changed_volume(void)
+{
+	const struct opt_list *const lists[] = {&request.remove, &request.rename,
+						&request.grow};
+	const struct rf_config *c = disk_config();
+
+	for (unsigned i = 0; c && !disk_volume && i < sizeof(lists) / sizeof(*lists); i++) {
+		const char *item = lists[i]->count ? lists[i]->item[0] : "";
+		const uint32_t found =
+			rf_config_find_volume(c, strndupa(item, strcspn(item, "=")));
+
+		if (found < c->volumes)
+			disk_volume = c->volume[found].name;
+	}
+}
+
+static int change_selected_areas(int argc, char **argv)
+{
+	const char *option = request.disks          ? "--disks"
+			     : request.abandon      ? "--abandon"
+			     : request.add.count    ? "--volume-add"
+			     : request.remove.count ? "--volume-remove"
+			     : request.rename.count ? "--volume-rename"
+			     : request.grow.count   ? "--volume-grow"
+						    : NULL;
+	/* A pool has no votes, and has more node IDs than hosts. */
+	const bool skips_pools = request.voters || request.quorum || request.has_nodes;
+
+	if (!argc)
+		select_area_of_changed_volume();
+	if (option && each_area_require_one(argc, option))
+		return RF_EXIT_USAGE;
+	return each_area_run(change_one_area, argc, argv,
+			     (change_requested ? EACH_AREA_STOPS_AT_ERROR : 0) |
+				     (skips_pools ? EACH_AREA_ONLY_VOLUMES : 0));
+}
+
 static int run_change(int argc, char **argv)
 {
 	const bool changes_devices = devices.add || devices.remove;
@@ -100,7 +144,7 @@ static int run_change(int argc, char **argv)
 		return fail(RF_EXIT_USAGE,
 			    "--device-add, --device-remove and --local cannot be combined with "
 			    "other changes. Run a separate command for each.");
-	devices.pool = argc ? argv[0] : NULL;
+	devices.pool = argc ? argv[0] : disk_volume;
 	devices.dry_run = request.dry_run;
 	devices.yes = request.yes;
 	if (changes_devices)
@@ -109,7 +153,7 @@ static int run_change(int argc, char **argv)
 	if (is_local)
 		return area_key_update_here(request.dry_run);
 	request.keeps_settings = !change_requested;
-	rc = change_run(&request, argc, argv);
+	rc = change_selected_areas(argc, argv);
 	if (!rc && (request.disks || request.finish) && !request.dry_run && !request.offline)
 		area_key_update_hosts();
 	return rc;

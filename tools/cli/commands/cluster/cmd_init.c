@@ -30,7 +30,8 @@ static const struct opt opts[] = {
 	{"data", "DEVICE", "Protect this shared device (required)", OPT_PATH, &options.data,
 	 NULL},
 	{"quorum-disk", "DEVICE",
-	 "Store the heartbeats on this empty shared device (repeatable for 3 or 5 devices)",
+	 "Store the heartbeats on this empty shared device, or on the quorum disk of another "
+	 "volume (repeatable for 3 or 5 devices)",
 	 OPT_PATHS, &options.quorum_disks, NULL},
 	{"volume", "NAME", "Set the name of the volume; default vol0", OPT_TEXT,
 	 &options.volume, NULL},
@@ -156,15 +157,6 @@ static bool has_configured_hosts(const struct init_plan *p)
 	return true; /* Further hosts can have joined. */
 }
 
-static bool has_configured_disks(const struct init_plan *p, const struct rf_config_area *area)
-{
-	for (unsigned i = 0; i < p->quorum_disks; i++)
-		if (rf_block_device_number(area->disk[i]) !=
-		    rf_block_device_number(p->quorum[i].disk.path))
-			return false;
-	return p->quorum_disks == area->disks;
-}
-
 /* Returns the argument that contradicts the existing configuration, or NULL if none does. */
 static const char *find_conflicting_option(const struct init_plan *p)
 {
@@ -179,7 +171,7 @@ static const char *find_conflicting_option(const struct init_plan *p)
 		return p->is_pool ? "--pool" : "--volume";
 	if (rf_block_device_number(v->device) != rf_block_device_number(options.data))
 		return "--data";
-	if (!has_configured_disks(p, &c->area[v->area]))
+	if (!add_section_is_area(p, &c->area[v->area]))
 		return "--quorum-disk";
 	if (p->fence && p->fence != fence_find_choice(v->fence))
 		return "--fence";
@@ -188,25 +180,6 @@ static const char *find_conflicting_option(const struct init_plan *p)
 	if (p->accepted.key_loss && !v->accepts_key_loss)
 		return "--" ACCEPT_KEY_LOSS;
 	return options.has_port && p->port != c->net.port ? "--port" : NULL;
-}
-
-/* Returns the option that contradicts the existing quorum area, or NULL if none does. */
-static const char *find_area_conflict(const struct init_plan *p, const struct rf_super *super)
-{
-	struct derived_timing derived;
-	struct timing_site site;
-	struct rf_timing wanted;
-
-	if (p->nodes && p->nodes != super->id.nodes)
-		return "--nodes";
-	if (p->profile && rf_timing_profile(p->profile, &wanted) &&
-	    memcmp(&wanted, &super->timing, sizeof(wanted)))
-		return "--profile";
-	if (!p->array_pause_ms)
-		return NULL;
-	init_inspect_storage(p, &site);
-	timing_derive(&site, &derived);
-	return super->timing.lease_ms != derived.timing.lease_ms ? "--array-pause" : NULL;
 }
 
 /* Checks that the existing cluster is the requested one, and reads its timings. */
@@ -222,13 +195,13 @@ static int check_existing_cluster(const struct init_plan *p, struct rf_timing *t
 			    "%s: This host already belongs to cluster '%s', and %s does not "
 			    "match its configuration. Nothing was changed. Repeat the original "
 			    "options, or start again after `ringfence remove %s`. To add a "
-			    "volume or pool, specify a new name and unused LUNs.",
+			    "volume or pool, specify a new name and an unused data LUN.",
 			    RF_CONFIG_PATH, c->cluster, conflict, c->cluster);
 	rc = cluster_open_area(&set, c, c->volume[rf_config_find_volume(c, p->volume)].area);
 	if (rc)
 		return rc;
 	*timing = set.area.super.timing;
-	conflict = find_area_conflict(p, &set.area.super);
+	conflict = init_find_area_conflict(p, &set.area.super);
 	disk_set_close(&set);
 	if (conflict)
 		return fail(RF_EXIT_UNSAFE,
@@ -274,6 +247,8 @@ static int confirm_and_write_area(struct init_plan *p)
 		operation_detach();
 	/* The devices may have come into use while the question was open. */
 	rc = rc ?: init_check_devices(p);
+	if (p->shared_area)
+		return rc ?: add_section_extend_area(p);
 	if (!rc && p->facts.array.test.is_done)
 		rc = store_array_results(&p->facts.array);
 	out_uuid_text(uuid, p->format.super.id.area);
@@ -300,7 +275,9 @@ static int create_cluster(struct init_plan *p, struct rf_timing *timing)
 
 	if (!rc) {
 		init_report_plan(p);
-		if (install.dry_run)
+		if (install.dry_run && p->shared_area)
+			rc = add_section_extend_area(p);
+		else if (install.dry_run)
 			install_record_change("area");
 		else
 			rc = confirm_and_write_area(p);

@@ -45,8 +45,8 @@ struct join {
 	 */
 	struct rf_config config;
 	bool is_configured;
-	/* True for each area of the join data that the existing configuration lacks. */
-	bool is_added[RF_AREAS_MAX];
+	/* True for each volume of the join data that the existing configuration lacks. */
+	bool is_added[RF_CONFIG_VOLUMES_MAX];
 	bool has_added;
 	struct disk_set area;
 	bool is_live[RF_NODES_MAX + 1];
@@ -145,13 +145,22 @@ static int check_existing_files(struct join *j)
 	return rc;
 }
 
+/* Returns true if this host is about to use a volume of the area for the first time. */
+static bool is_new_in_area(const struct join *j, uint32_t volume, uint32_t area)
+{
+	return j->data.config.volume[volume].area == area &&
+	       (!j->is_configured || j->is_added[volume]);
+}
+
 static int check_area_devices(const struct join *j, uint32_t area, const struct rf_super *super)
 {
 	const struct rf_config *c = &j->data.config;
 	int rc = 0;
 
 	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++)
-		for (uint32_t i = 0; v->area == area && i < v->devices && !rc; i++) {
+		for (uint32_t i = 0; is_new_in_area(j, (uint32_t)(v - c->volume), area) &&
+				     i < v->devices && !rc;
+		     i++) {
 			const char *device = rf_config_device(c, v, i);
 
 			rc = lun_check_unused(device)
@@ -161,21 +170,21 @@ static int check_area_devices(const struct join *j, uint32_t area, const struct 
 	return rc;
 }
 
-/* Finds the areas that were added to the cluster since this host has joined. */
-static void find_added_areas(struct join *j)
+/* Finds the volumes and pools that were added to the cluster since this host has joined. */
+static void find_added_sections(struct join *j)
 {
 	const struct rf_config *c = &j->data.config;
+	bool shares_first_area = false;
 
-	for (uint32_t a = 0; j->is_configured && a < c->areas; a++) {
-		j->is_added[a] = true;
-		for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes;
-		     v++)
-			if (v->area == a &&
-			    rf_config_find_volume(&j->config, v->name) < j->config.volumes)
-				j->is_added[a] = false;
+	for (uint32_t i = 0; j->is_configured && i < c->volumes; i++) {
+		j->is_added[i] = rf_config_find_volume(&j->config, c->volume[i].name) ==
+				 j->config.volumes;
+		shares_first_area |= !j->is_added[i] && !c->volume[i].area;
+	}
+	for (uint32_t i = 0; i < c->volumes; i++) {
 		/* Without a common first area, the data would be that of another cluster. */
-		j->is_added[a] &= a > 0;
-		j->has_added |= j->is_added[a];
+		j->is_added[i] &= c->volume[i].area || shares_first_area;
+		j->has_added |= j->is_added[i];
 	}
 }
 
@@ -186,7 +195,7 @@ static int append_added_sections(struct join *j)
 
 	for (const struct rf_config_volume *v = c->volume; !rc && v < c->volume + c->volumes;
 	     v++)
-		if (j->is_added[v->area])
+		if (j->is_added[v - c->volume])
 			rc = config_edit_append_section(j->data.config_text, v->name);
 	return rc ?: install_load_config(&j->config, &j->is_configured);
 }
@@ -199,8 +208,11 @@ static int check_data_devices(const struct join *j)
 
 	for (uint32_t a = 0; a < c->areas && !rc; a++) {
 		struct disk_set set;
+		bool has_new = false;
 
-		if (j->is_configured && !j->is_added[a])
+		for (uint32_t i = 0; i < c->volumes; i++)
+			has_new |= is_new_in_area(j, i, a);
+		if (!has_new)
 			continue;
 		rc = cluster_open_area(&set, c, a);
 		if (rc)
@@ -404,7 +416,7 @@ static int join_cluster(struct join *j)
 	rc = rc ?: install_check_startable(j->is_configured);
 	rc = rc ?: join_data_compare_devices(&j->data);
 	if (!rc)
-		find_added_areas(j);
+		find_added_sections(j);
 	rc = rc
 		     ?: join_data_compare_areas(&j->data,
 						j->has_added ? &j->data.config : &j->config);

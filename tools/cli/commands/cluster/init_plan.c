@@ -89,7 +89,7 @@ int init_check_devices(struct init_plan *p)
 {
 	int rc = 0;
 
-	for (unsigned i = 0; i < p->quorum_disks && !rc; i++)
+	for (unsigned i = 0; !p->shared_area && i < p->quorum_disks && !rc; i++)
 		rc = check_quorum_lun(p, &p->quorum[i]);
 	if (rc || p->quorum == &p->data)
 		return rc;
@@ -149,6 +149,14 @@ static int test_array(struct init_plan *p)
 	if (!f->has_reservations || !f->has_quorum_disk ||
 	    (p->fence && !p->fence->has_reservation))
 		return 0;
+	/* The test needs an empty LUN, so only its stored results can be used. */
+	if (p->shared_area) {
+		f->has_reservations = !rf_array_find_defect(&f->array);
+		snprintf(f->untested_reason, sizeof(f->untested_reason),
+			 "The quorum disk is in use, so run `ringfence doctor --test-array "
+			 "LUN` first");
+		return 0;
+	}
 	/* An interrupted `init` has stored its results before it began to write the area. */
 	if (!p->is_resumed)
 		f->array.test = (struct rf_array_test){0};
@@ -170,7 +178,8 @@ static int plan_cluster_fence(struct init_plan *p)
 
 	p->facts.is_pool = p->is_pool;
 	p->facts.has_quorum_disk = p->quorum != &p->data;
-	for (unsigned i = 0; p->facts.has_quorum_disk && i < p->quorum_disks && !rc; i++)
+	for (unsigned i = 0;
+	     p->facts.has_quorum_disk && !p->shared_area && i < p->quorum_disks && !rc; i++)
 		rc = fence_check_no_keys(p->quorum[i].disk.path);
 	rc = rc ?: fence_test_device(&p->facts, p->data.disk.path);
 	rc = rc ?: test_array(p);
@@ -196,7 +205,7 @@ static int check_array_risks(const struct init_plan *p)
 	struct accepted_risks accepted = p->accepted;
 
 	/* A dry run cannot test the array, and its plan states that. */
-	accepted.untested_array |= install.dry_run;
+	accepted.untested_array |= install.dry_run && !p->shared_area;
 	return p->fence->has_reservation
 		       ? array_check_risks(&p->facts, p->data.disk.path, &accepted)
 		       : 0;
@@ -209,6 +218,24 @@ void init_inspect_storage(const struct init_plan *p, struct timing_site *site)
 	timing_site_add_device(site, p->data.disk.path);
 	for (unsigned i = 0; p->quorum != &p->data && i < p->quorum_disks; i++)
 		timing_site_add_device(site, p->quorum[i].disk.path);
+}
+
+const char *init_find_area_conflict(const struct init_plan *p, const struct rf_super *super)
+{
+	struct derived_timing derived;
+	struct timing_site site;
+	struct rf_timing wanted;
+
+	if (p->nodes && p->nodes != super->id.nodes)
+		return "--nodes";
+	if (p->profile && rf_timing_profile(p->profile, &wanted) &&
+	    memcmp(&wanted, &super->timing, sizeof(wanted)))
+		return "--profile";
+	if (!p->array_pause_ms)
+		return NULL;
+	init_inspect_storage(p, &site);
+	timing_derive(&site, &derived);
+	return super->timing.lease_ms != derived.timing.lease_ms ? "--array-pause" : NULL;
 }
 
 static void inspect_cluster_site(struct init_plan *p, struct timing_site *site)
@@ -271,6 +298,25 @@ static int plan_cluster_area(struct init_plan *p)
 	if (p->is_resumed)
 		memcpy(p->format.super.id.area, p->pending_area, RF_UUID_BYTES);
 	return rc;
+}
+
+static int plan_shared_area(struct init_plan *p)
+{
+	struct timing_site site;
+	int rc = add_section_read_area(p);
+
+	if (rc)
+		return rc;
+	/* The plan takes the times of a path and a controller failover from these values. */
+	init_inspect_storage(p, &site);
+	timing_derive(&site, &p->format.derived);
+	if (!init_find_area_conflict(p, &p->format.super))
+		return 0;
+	return fail(
+		RF_EXIT_UNSAFE,
+		"The volumes of a quorum disk share its timings, which differ from %s. Nothing "
+		"was changed. Omit that option, or use another quorum disk.",
+		p->profile ? "--profile" : "--array-pause");
 }
 
 static int check_gate_limits(const struct init_plan *p)
@@ -336,7 +382,8 @@ static int plan_cluster_config(struct init_plan *p)
 	fprintf(out, "\n[%s %s]\ndevice = %s\n", p->is_pool ? "pool" : "volume", p->volume,
 		p->data.shared_path);
 	for (unsigned i = 0; p->facts.has_quorum_disk && i < p->quorum_disks; i++)
-		fprintf(out, "area = %s\n", p->quorum[i].shared_path);
+		fprintf(out, "area = %s\n",
+			p->shared_area ? p->shared_area->disk[i] : p->quorum[i].shared_path);
 	fprintf(out, "fence = %s\n", p->fence->list);
 	if (p->accepted.untested_array)
 		fputs(ACCEPT_UNTESTED_ARRAY " = yes\n", out);
@@ -371,13 +418,15 @@ int init_make_plan(struct init_plan *p)
 	int rc;
 
 	read_pending_area(p);
-	rc = init_check_devices(p);
+	rc = p->existing ? add_section_find_area(p) : 0;
+	rc = rc ?: init_check_devices(p);
 	rc = rc ?: p->existing ? add_section_check_hosts(p) : members_resolve(&p->members);
 	rc = rc ?: check_other_hosts(p);
 	rc = rc ?: plan_cluster_fence(p);
 	rc = rc ?: check_array_risks(p);
 	rc = rc ?: check_gate_name(p);
-	rc = rc ?: plan_cluster_area(p);
+	rc = rc ?: p->shared_area ? plan_shared_area(p) : plan_cluster_area(p);
 	rc = rc ?: check_gate_limits(p);
-	return rc ?: plan_cluster_config(p);
+	rc = rc ?: plan_cluster_config(p);
+	return rc || !p->shared_area ? rc : add_section_check_timeouts(p);
 }

@@ -29,6 +29,8 @@ struct init_plan {
 	uint32_t nodes;          /* The value of --nodes, or 0. */
 	/* The configuration of the cluster to which the volume or pool is added, or NULL. */
 	const struct rf_config *existing;
+	/* The area of `existing` that gets the volume, or NULL if a new area is formatted. */
+	const struct rf_config_area *shared_area;
 	struct member_list members; /* This host is the first member. */
 	struct lun data;
 	/* The devices for the quorum area. Without --quorum-disk, this is the data device. */
@@ -45,6 +47,7 @@ struct init_plan {
 	bool has_unchecked_host; /* A host could not report whether it uses those contents. */
 	struct fence_facts facts;
 	bool has_multicast;
+	bool has_volume_record; /* The shared area already has a volume of this name. */
 	struct format_plan format;
 	char *config_text;
 	struct rf_config config;
@@ -52,6 +55,8 @@ struct init_plan {
 
 /* Fills in the facts that determine the lease. */
 void init_inspect_storage(const struct init_plan *p, struct timing_site *site);
+/* Returns the option that contradicts an existing quorum area, or NULL if none does. */
+const char *init_find_area_conflict(const struct init_plan *p, const struct rf_super *super);
 /* Tests the devices and completes the plan. It writes no file and no sector. */
 int init_make_plan(struct init_plan *p);
 /* Checks that the devices are unused, and that formatting would overwrite no data. */

@@ -7,6 +7,7 @@
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/block.h"
 #include "init_plan.h"
+#include "tools/cli/names.h"
 #include "tools/cli/outages.h"
 #include "tools/cli/output.h"
 #include "tools/cli/platform.h"
@@ -100,11 +101,16 @@ static void report_planned_storage(const struct init_plan *p, struct json_object
 	for (unsigned i = 0; i < p->quorum_disks; i++)
 		report_planned_lun(i ? "" : "Quorum disk", &p->quorum[i], out_row(rows));
 	out_text(plan, "placement", p->facts.has_quorum_disk ? "whole" : "start");
-	print_plan_item("", "No data was found. The quorum area will use %s.",
-			p->facts.has_quorum_disk ? "the whole device"
-						 : "the start of the data device");
-	out_text(plan, "quorum", "survivors");
-	if (!p->is_pool)
+	if (p->shared_area)
+		print_plan_item("",
+				"The volume is added to the existing quorum area, while the "
+				"services keep running.");
+	else
+		print_plan_item("", "No data was found. The quorum area will use %s.",
+				p->facts.has_quorum_disk ? "the whole device"
+							 : "the start of the data device");
+	out_text(plan, "quorum", quorum_rule_name(p->format.super.quorum));
+	if (!p->is_pool && !p->shared_area)
 		print_plan_item("Quorum rule",
 				"survivors: The last running host can lead alone.");
 	out_text(plan, "fence", p->fence->list);
@@ -173,7 +179,9 @@ static void report_planned_timing(const struct init_plan *p, struct json_object 
 	out_int(timing, #member, in.timing->member);
 	TIMING_TIMES(X)
 #undef X
-	if (!f->is_timing_derived)
+	if (p->shared_area)
+		print_plan_item("Timings", "The volume uses the timings of the quorum area.");
+	else if (!f->is_timing_derived)
 		print_plan_item("Timings", "The profile %s was requested.", p->profile);
 	for (unsigned i = 0; f->is_timing_derived && i < TIMING_REASONS; i++) {
 		json_object_array_add(reasons, json_object_new_string(f->derived.reason[i]));

@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "tools/cli/lib/disk/default_disks.h"
+#include "tools/cli/lib/disk/each_area.h"
 #include "tools/cli/lib/report/report.h"
 #include "tools/common/tool.h"
 
@@ -24,6 +24,7 @@ static const struct opt opts[] = {
 	 "leader "
 	 "history",
 	 OPT_FLAG, &options.show_unused, NULL},
+	{OPT_DISK_VOLUME},
 	{OPT_DISK_CONFIG},
 	{0},
 };
@@ -51,6 +52,11 @@ static unsigned parse_record_filter(void)
 	return 0;
 }
 
+static int dump_area(int argc, char **argv)
+{
+	return disk_use_default(&argc, &argv) ?: report_dump(&options, argc, argv);
+}
+
 static int run_dump(int argc, char **argv)
 {
 	options.kinds = parse_record_filter();
@@ -59,7 +65,7 @@ static int run_dump(int argc, char **argv)
 			    "--record %s: Invalid record type. Use superblock, slots, mailbox, "
 			    "claims, state, history, locks or all.",
 			    record_filter);
-	return disk_use_default(&argc, &argv) ?: report_dump(&options, argc, argv);
+	return each_area_run(dump_area, argc, argv, 0);
 }
 
 const struct command_handler cmd_dump = {.opts = opts, .run = run_dump};

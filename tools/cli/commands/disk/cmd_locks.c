@@ -9,7 +9,7 @@
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/format/utf8.h"
 #include "daemon/lib/sys/clock.h"
-#include "tools/cli/lib/disk/default_disks.h"
+#include "tools/cli/lib/disk/each_area.h"
 #include "tools/cli/lib/disk/node_slots.h"
 #include "tools/cli/lib/disk/pool_read.h"
 #include "tools/cli/output.h"
@@ -171,16 +171,11 @@ static int list_pool_locks(struct disk_set *set)
 	return rc ?: print_pool_locks(set, only);
 }
 
-static int run_locks(int argc, char **argv)
+static int list_locks_of_area(int argc, char **argv)
 {
 	struct disk_set set;
 	int rc = 0;
 
-	if (wanted_name && !rf_lock_name_is_valid(wanted_name))
-		return fail(RF_EXIT_BAD_VALUE,
-			    "Invalid --name: A lock name has 1 to %u bytes and no control "
-			    "characters.",
-			    RF_LOCK_NAME_BYTES - 1);
 	if (!argc || (argc == 1 && !strchr(argv[0], '/')))
 		rc = disk_use_pool(&argc, &argv);
 	if (rc)
@@ -188,6 +183,16 @@ static int run_locks(int argc, char **argv)
 	rc = disk_set_open_available(&set, argc, argv) ?: list_pool_locks(&set);
 	disk_set_close(&set);
 	return rc;
+}
+
+static int run_locks(int argc, char **argv)
+{
+	if (wanted_name && !rf_lock_name_is_valid(wanted_name))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "Invalid --name: A lock name has 1 to %u bytes and no control "
+			    "characters.",
+			    RF_LOCK_NAME_BYTES - 1);
+	return each_area_run(list_locks_of_area, argc, argv, EACH_AREA_ONLY_POOLS);
 }
 
 const struct command_handler cmd_locks = {.opts = opts, .run = run_locks};

@@ -16,7 +16,7 @@
 
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
-#include "tools/cli/lib/disk/default_disks.h"
+#include "tools/cli/lib/disk/each_area.h"
 #include "watch.h"
 
 #define INTERVAL_MIN_MS 100u
@@ -36,6 +36,7 @@ static const struct opt opts[] = {
 	 OPT_TEXT, &sort_key, NULL},
 	{"once", NULL, "Read the disks for one interval, print the result and exit", OPT_FLAG,
 	 &once, NULL},
+	{OPT_DISK_VOLUME},
 	{OPT_DISK_CONFIG},
 	{0},
 };
@@ -45,7 +46,7 @@ static const char *const sort_names[] = {"node", "age", "worst", "host"};
 static struct {
 	struct watch w;
 	enum watch_sort sort;
-	bool reverse, help;
+	bool reverse, help, leaves_area;
 	unsigned top;
 } view;
 
@@ -124,6 +125,8 @@ static void print_watch_header(struct json_object *doc)
 	       interval_ms, sort_names[view.sort], view.reverse ? " reversed" : "",
 	       json_object_get_double(json_object_object_get(doc, "reading_us")) / 1000,
 	       json_object_get_double(json_object_object_get(doc, "worst_reading_us")) / 1000);
+	if (each_area_is_one_of_several())
+		printf("  area of %s (a: next)", disk_volume);
 	if (waiting > HUNG_MS)
 		printf("  A QUORUM DISK HAS NOT RESPONDED FOR %" PRId64 " ms", waiting);
 	puts(view.help ? "" : "  h: help");
@@ -176,6 +179,9 @@ static bool handle_watch_key(int key)
 	case 'q':
 	case -1:
 		return false;
+	case 'a':
+		view.leaves_area = each_area_is_one_of_several();
+		return !view.leaves_area;
 	case 'h':
 	case '?':
 		view.help = !view.help;
@@ -215,11 +221,11 @@ static int watch_interactively(void)
 	while (handle_watch_key(screen_read_key(interval_ms)) && !ferror(stdout));
 	screen_end();
 	/*
-	 * Exit with _exit() instead of returning. run_watch() would close the disks, but the
+	 * Exit with _exit() instead of returning. watch_area() would close the disks, but the
 	 * reader thread may still be blocked in a read from one of them.
 	 */
 	fflush(stdout);
-	_exit(ferror(stdout) ? RF_EXIT_IO : 0);
+	_exit(ferror(stdout) ? RF_EXIT_IO : view.leaves_area ? EACH_AREA_NEXT : 0);
 }
 
 static int watch_as_json_lines(void)
@@ -228,7 +234,7 @@ static int watch_as_json_lines(void)
 
 	while (!rc) {
 		tool_sleep_ms(interval_ms);
-		out_line(build_watch_snapshot());
+		each_area_print_line(build_watch_snapshot());
 		if (fflush(stdout) || ferror(stdout))
 			rc = RF_EXIT_IO;
 	}
@@ -276,14 +282,11 @@ static int check_watch_options(void)
 	return 0;
 }
 
-static int run_watch(int argc, char **argv)
+static int watch_area(int argc, char **argv)
 {
 	struct disk_set set;
-	int rc = check_watch_options();
+	int rc = disk_use_default(&argc, &argv);
 
-	if (rc)
-		return rc;
-	rc = disk_use_default(&argc, &argv);
 	if (rc)
 		return rc;
 	rc = disk_set_open_available(&set, argc, argv);
@@ -297,6 +300,15 @@ static int run_watch(int argc, char **argv)
 	}
 	disk_set_close(&set);
 	return rc;
+}
+
+static int run_watch(int argc, char **argv)
+{
+	const unsigned flags = once        ? EACH_AREA_AT_ONCE
+			       : tool.json ? EACH_AREA_STREAMS
+					   : EACH_AREA_CYCLES;
+
+	return check_watch_options() ?: each_area_run(watch_area, argc, argv, flags);
 }
 
 const struct command_handler cmd_watch = {.opts = opts, .run = run_watch};

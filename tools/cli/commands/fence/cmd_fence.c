@@ -34,12 +34,14 @@ static const struct opt fence_opts[] = {
 	{"wait", NULL, "Wait until the node is verified to have stopped", OPT_FLAG,
 	 &wait_wanted, NULL},
 	TIMEOUT_OPT,
+	{OPT_DISK_VOLUME},
 	{OPT_DISK_CONFIG},
 	{0},
 };
 
 static const struct opt unfence_opts[] = {
 	TIMEOUT_OPT,
+	{OPT_DISK_VOLUME},
 	{OPT_DISK_CONFIG},
 	{0},
 };
@@ -48,6 +50,7 @@ static const struct opt confirm_opts[] = {
 	{"force", NULL, "Confirm that you have powered the node off (required)", OPT_FLAG,
 	 &force, NULL},
 	TIMEOUT_OPT,
+	{OPT_DISK_VOLUME},
 	{OPT_DISK_CONFIG},
 	{0},
 };

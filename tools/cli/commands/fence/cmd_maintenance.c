@@ -44,6 +44,7 @@ static const struct opt opts[] = {
 	 OPT_MS, &duration_ms, &duration_given},
 	{"reason", "TEXT", "With `on`, show TEXT as the reason in status output and logs",
 	 OPT_TEXT, &reason, NULL},
+	{OPT_DISK_VOLUME},
 	{OPT_DISK_CONFIG},
 	{0},
 };

@@ -3,7 +3,7 @@
  * Implements `ringfence history`, which reads from the quorum disks which nodes led each
  * volume, why the leader changed and how long each change took (tests/CASES, case 24).
  */
-#include "tools/cli/lib/disk/default_disks.h"
+#include "tools/cli/lib/disk/each_area.h"
 #include "tools/cli/lib/report/report.h"
 #include "tools/common/tool.h"
 
@@ -21,11 +21,17 @@ static const struct opt opts[] = {
 	{0},
 };
 
+static int show_history_of_area(int argc, char **argv)
+{
+	return disk_use_default(&argc, &argv) ?: report_history(&options, argc, argv);
+}
+
 static int run_history(int argc, char **argv)
 {
 	if (has_last && !options.last)
 		return fail(RF_EXIT_BAD_VALUE, "--last 0: Invalid value. The minimum is 1.");
-	return disk_use_default(&argc, &argv) ?: report_history(&options, argc, argv);
+	options.volume = disk_select_shown_volume(options.volume, argc);
+	return each_area_run(show_history_of_area, argc, argv, 0);
 }
 
 const struct command_handler cmd_history = {.opts = opts, .run = run_history};

@@ -14,7 +14,7 @@
 #include "daemon/lib/format/names.h"
 #include "tools/cli/output.h"
 #include "timeline.h"
-#include "tools/cli/lib/disk/default_disks.h"
+#include "tools/cli/lib/disk/each_area.h"
 #include "tools/cli/lib/disk/output_file.h"
 #include "tools/common/tool.h"
 
@@ -235,6 +235,8 @@ static int write_svg_file(const struct disk_set *set, const struct history_set *
 	errno = -rc;
 	if (rc)
 		return fail(RF_EXIT_IO, "%s: Failed to write the SVG file: %m", svg);
+	if (each_area_is_one_of_several() && !tool.json)
+		printf("Wrote %s.\n", svg);
 	return 0;
 }
 
@@ -259,15 +261,23 @@ static int output_timelines(const struct disk_set *set, const struct history_set
 	return rc;
 }
 
-static int run_timeline(int argc, char **argv)
+static int draw_area_timelines(int argc, char **argv)
 {
 	int rc = disk_use_default(&argc, &argv);
 
+	if (!rc && svg)
+		rc = each_area_name_file(&svg) ?: output_file_check(svg, argc, argv);
+	return rc ? rc : history_run(argc, argv, volume, last, output_timelines);
+}
+
+static int run_timeline(int argc, char **argv)
+{
 	if (!last)
 		return fail(RF_EXIT_BAD_VALUE, "--last 0: Invalid value. The minimum is 1.");
-	if (!rc && svg)
-		rc = output_file_check(svg, argc, argv);
-	return rc ? rc : history_run(argc, argv, volume, last, output_timelines);
+	volume = disk_select_shown_volume(volume, argc);
+	if (svg && output_file_is_stdout(svg) && each_area_require_one(argc, "--svg -"))
+		return RF_EXIT_USAGE;
+	return each_area_run(draw_area_timelines, argc, argv, 0);
 }
 
 const struct command_handler cmd_timeline = {.opts = opts, .run = run_timeline};

@@ -30,10 +30,6 @@ static int find_volume_to_grow(const char *name, uint32_t *index)
 {
 	static struct service service;
 
-	if (!name && config.volumes != 1)
-		return fail(RF_EXIT_USAGE,
-			    "%s defines %u volumes. Specify the service or volume to grow.",
-			    config_path, config.volumes);
 	if (name && !step && is_valid_name(name) && !service_load(&service, name))
 		name = service.volume;
 	*index = name ? rf_config_find_volume(&config, name) : 0;
@@ -43,7 +39,8 @@ static int find_volume_to_grow(const char *name, uint32_t *index)
 			    "status` to "
 			    "list them.",
 			    name);
-	if (rf_config_find_fence(&config.volume[*index], RF_CAP_USES_SERVER))
+	if ((name || config.volumes == 1) &&
+	    rf_config_find_fence(&config.volume[*index], RF_CAP_USES_SERVER))
 		return fail(RF_EXIT_CONFIG,
 			    "Volume %s cannot grow online, because it is on an NBD server. "
 			    "Enlarge the device on that server and restart the server.",
@@ -221,6 +218,36 @@ static int grow_on_hosts(const struct rf_config_volume *v, struct json_object *r
 	return 0;
 }
 
+static int grow_and_report(const struct rf_config_volume *v, struct json_object *doc)
+{
+	int rc;
+
+	out_text(doc, "volume", v->name);
+	rc = grow_on_hosts(v, out_array(doc, "hosts"));
+	out_bool(doc, "complete", !rc);
+	return rc;
+}
+
+/* Returns the first nonzero exit code. */
+static int grow_all_volumes(struct json_object *doc)
+{
+	struct json_object *rows = out_array(doc, "volumes");
+	int first = 0;
+
+	for (const struct rf_config_volume *v = config.volume;
+	     v < config.volume + config.volumes; v++) {
+		int rc = 0;
+
+		if (rf_config_find_fence(v, RF_CAP_USES_SERVER))
+			note("Volume %s is skipped, because it is on an NBD server.", v->name);
+		else
+			rc = grow_and_report(v, out_row(rows));
+		first = first ?: rc;
+	}
+	out_bool(doc, "complete", !first);
+	return first;
+}
+
 static int run_grow(int argc, char **argv)
 {
 	uint32_t index = 0;
@@ -247,9 +274,7 @@ static int run_grow(int argc, char **argv)
 		return rc;
 	operation_detach();
 	doc = out_doc();
-	out_text(doc, "volume", v->name);
-	rc = grow_on_hosts(v, out_array(doc, "hosts"));
-	out_bool(doc, "complete", !rc);
+	rc = argc || config.volumes == 1 ? grow_and_report(v, doc) : grow_all_volumes(doc);
 	out_end(doc);
 	return rc;
 }

@@ -19,7 +19,7 @@
 #include "daemon/lib/format/utf8.h"
 #include "tools/cli/lib/disk/disk.h"
 #include "tools/cli/output.h"
-#include "tools/cli/lib/disk/default_disks.h"
+#include "tools/cli/lib/disk/each_area.h"
 #include "tools/cli/lib/disk/output_file.h"
 #include "tools/cli/lib/report/report.h"
 #include "tools/common/tool.h"
@@ -37,6 +37,7 @@ static const struct opt opts[] = {
 	 "FILE.txt, or only the image to standard output if FILE is -; required",
 	 OPT_TEXT, &image_path, NULL},
 	{"force", NULL, "Overwrite existing output files", OPT_FLAG, &force, NULL},
+	{OPT_DISK_VOLUME},
 	{OPT_DISK_CONFIG},
 	{0},
 };
@@ -349,16 +350,13 @@ static int stream_image(const struct disk_set *set)
 		    c.disk->path, c.failed_bytes, disk_strerror(c.error));
 }
 
-static int run_image(int argc, char **argv)
+static int copy_area_images(int argc, char **argv)
 {
 	struct disk_image *copies;
 	struct disk_set set;
 	int rc;
 
-	if (!image_path || !*image_path || strlen(image_path) > PATH_BYTES - 16)
-		return fail(RF_EXIT_USAGE,
-			    "--to FILE is required. Specify the path of the image file.");
-	rc = disk_use_default(&argc, &argv);
+	rc = each_area_name_file(&image_path) ?: disk_use_default(&argc, &argv);
 	if (rc)
 		return rc;
 	copies = check_alloc(calloc(RF_DISKS_MAX, sizeof(*copies)));
@@ -370,6 +368,16 @@ static int run_image(int argc, char **argv)
 	disk_set_close(&set);
 	free(copies);
 	return rc;
+}
+
+static int run_image(int argc, char **argv)
+{
+	if (!image_path || !*image_path || strlen(image_path) > PATH_BYTES - RF_NAME_BYTES - 16)
+		return fail(RF_EXIT_USAGE,
+			    "--to FILE is required. Specify the path of the image file.");
+	if (output_file_is_stdout(image_path) && each_area_require_one(argc, "--to -"))
+		return RF_EXIT_USAGE;
+	return each_area_run(copy_area_images, argc, argv, 0);
 }
 
 const struct command_handler cmd_image = {.opts = opts, .run = run_image};

@@ -16,7 +16,7 @@
 #include "tools/cli/output.h"
 #include "lock_records.h"
 #include "ringfence/reservation.h"
-#include "tools/cli/lib/disk/default_disks.h"
+#include "tools/cli/lib/disk/each_area.h"
 #include "tools/common/tool.h"
 
 static bool dry_run, all_stopped, yes, accept_identity;
@@ -47,6 +47,7 @@ static const struct opt opts[] = {
 	 OPT_LIST, &names, NULL},
 	{FORMAT_OPT_STORAGE_HOST},
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &yes, NULL},
+	{OPT_DISK_VOLUME},
 	{OPT_DISK_CONFIG},
 	{0},
 };
@@ -405,18 +406,11 @@ static int restore_guard_signature(struct disk *d)
 	return rc;
 }
 
-static int run_repair(int argc, char **argv)
+static int open_and_repair_area(int argc, char **argv)
 {
 	struct repair_context w;
-	int rc = check_repair_options();
+	int rc = disk_use_default(&argc, &argv);
 
-	if (rc)
-		return rc;
-	if (replacement_path && !argc)
-		return fail(RF_EXIT_USAGE,
-			    "--replace cannot determine from the configuration which quorum "
-			    "disk to replace. Give the quorum disks that remain as arguments.");
-	rc = disk_use_default(&argc, &argv);
 	if (rc)
 		return rc;
 	rc = disk_set_open(&w.set, argc, argv);
@@ -435,6 +429,21 @@ static int run_repair(int argc, char **argv)
 		rc = restore_guard_signature(&w.set.disk[i]);
 	disk_set_close(&w.set);
 	return rc;
+}
+
+static int run_repair(int argc, char **argv)
+{
+	int rc = check_repair_options();
+
+	if (rc)
+		return rc;
+	if (replacement_path && !argc)
+		return fail(RF_EXIT_USAGE,
+			    "--replace cannot determine from the configuration which quorum "
+			    "disk to replace. Give the quorum disks that remain as arguments.");
+	if (above_epoch || names.count)
+		rc = each_area_require_one(argc, above_epoch ? "--above" : "--name");
+	return rc ?: each_area_run(open_and_repair_area, argc, argv, 0);
 }
 
 const struct command_handler cmd_repair = {.opts = opts, .run = run_repair, .can_change = true};

@@ -2,6 +2,7 @@
 /* `ringfence nodes` lists the nodes with the age of their last network and disk heartbeats. */
 #include <string.h>
 
+#include "area_table.h"
 #include "daemon/lib/status/fault_table.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/status/status_json.h"
@@ -95,7 +96,7 @@ static int run_nodes(int argc, char **argv)
 	if (tool.json) {
 		out_print(doc);
 	} else {
-		out_table(a, cols, OUT_COLUMN_COUNT(cols));
+		area_table_print(&s, a, cols, OUT_COLUMN_COUNT(cols));
 		print_key_notes(&s);
 		json_object_put(doc);
 	}

@@ -19,6 +19,7 @@
 #include "tools/cli/output.h"
 #include "tools/cli/lib/status/status_json.h"
 #include "tools/common/tool.h"
+#include "area_table.h"
 #include "verdict_lines.h"
 
 #define REDRAW_MS 1000
@@ -269,7 +270,8 @@ static void print_status(const struct control_status *s)
 	}
 	print_verdict_lines(doc);
 	putchar('\n');
-	out_table(json_object_object_get(doc, "areas"), area_cols, OUT_COLUMN_COUNT(area_cols));
+	area_table_print(s, json_object_object_get(doc, "areas"), area_cols,
+			 OUT_COLUMN_COUNT(area_cols));
 	print_volume_tables(s);
 	print_status_notes(s);
 	json_object_put(doc);

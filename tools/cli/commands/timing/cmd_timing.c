@@ -14,7 +14,7 @@
 #include "tools/cli/lib/status/status_json.h"
 #include "tools/cli/timing_text.h"
 #include "tools/common/tool.h"
-#include "tools/cli/lib/disk/default_disks.h"
+#include "tools/cli/lib/disk/each_area.h"
 #include "tools/cli/outages.h"
 #include "tools/cli/lib/format/site.h"
 #include "tools/cli/names.h"
@@ -32,6 +32,7 @@ static const struct opt opts[] = {
 	 "Calculate with this network round-trip time; otherwise the measured time is used, or "
 	 "1ms if there is none",
 	 OPT_MS, &rtt_ms, &rtt_given},
+	{OPT_DISK_VOLUME},
 	{OPT_DISK_CONFIG},
 	{0},
 };
@@ -234,6 +235,8 @@ static int report_daemon_timings(void)
 	int rc = control_get_status(&status), one;
 
 	for (i = 0; i < status.areas; i++) {
+		if (!disk_is_area_selected(&status, i))
+			continue;
 		read_timing_from_area_row(&status.area[i], &s);
 		site_inspect_area(&s.site, s.cluster, i);
 		select_network_rtt(&s, worst_rtt_us(&status, i));
@@ -244,7 +247,7 @@ static int report_daemon_timings(void)
 	return rc;
 }
 
-static int run_timing(int argc, char **argv)
+static int report_area_timing(int argc, char **argv)
 {
 	struct timing_report s = {.r_us = 0};
 	int rc = disk_use_default_or_daemon(&argc, &argv);
@@ -256,6 +259,11 @@ static int run_timing(int argc, char **argv)
 	select_network_rtt(&s, 0);
 	rc = read_timing_from_disks(argc, argv, &s);
 	return rc ? rc : print_timing_report(&s);
+}
+
+static int run_timing(int argc, char **argv)
+{
+	return each_area_run(report_area_timing, argc, argv, EACH_AREA_OWN_DOCUMENTS);
 }
 
 const struct command_handler cmd_timing = {.opts = opts, .run = run_timing};

@@ -15,7 +15,7 @@
 #include "tools/cli/lib/status/status_json.h"
 #include "tools/cli/timing_text.h"
 #include "tools/common/tool.h"
-#include "tools/cli/lib/disk/default_disks.h"
+#include "tools/cli/lib/disk/each_area.h"
 #include "tools/cli/lib/format/site.h"
 #include "tools/cli/names.h"
 
@@ -29,6 +29,7 @@ static const struct opt opts[] = {
 	 "can "
 	 "stay in flight in the drivers and the transport",
 	 OPT_MS, &grace_ms, &grace_given},
+	{OPT_DISK_VOLUME},
 	{OPT_DISK_CONFIG},
 	{0},
 };
@@ -49,10 +50,10 @@ struct tuning {
 	struct derived_timing derived;
 };
 
-static void take_area_timing(struct tuning *p, const struct status_area *a)
+static void take_area_timing(struct tuning *p, const struct status_area *a, uint32_t index)
 {
 	p->current = timing_from_area_row(a);
-	p->is_san = site_inspect_area(&p->site, a->cluster, 0);
+	p->is_san = site_inspect_area(&p->site, a->cluster, index);
 	snprintf(p->current_source, sizeof(p->current_source),
 		 "The local daemon reported the timings of cluster '%s'.", a->cluster);
 	p->source_word = "daemon";
@@ -63,8 +64,9 @@ static int query_current_timing(struct tuning *p)
 	struct control_status s;
 	int rc = control_get_status(&s);
 
-	if (s.areas)
-		take_area_timing(p, &s.area[0]);
+	for (unsigned i = 0; i < s.areas && !p->source_word; i++)
+		if (disk_is_area_selected(&s, i))
+			take_area_timing(p, &s.area[i], i);
 	control_status_free(&s);
 	return rc;
 }
@@ -285,7 +287,10 @@ static void print_tuning_text(const struct tuning *p, struct measurement *m)
 	for (int v = 0; v < RF_DRIFT; v++)
 		printf(" --%s %ums", timing_parameters[v].option,
 		       rf_timing_get(&p->proposed, v));
-	printf(" ...\n");
+	if (disk_volume)
+		printf(" --volume %s\n", disk_volume);
+	else
+		printf(" ...\n");
 	json_object_put(doc);
 }
 
@@ -331,7 +336,7 @@ static int recommend_and_report(struct tuning *p, struct measurement *m)
 	return 0;
 }
 
-static int run_tune(int argc, char **argv)
+static int tune_area(int argc, char **argv)
 {
 	struct disk disk[RF_DISKS_MAX];
 	struct tuning p = {.r_us = 0};
@@ -356,6 +361,11 @@ static int run_tune(int argc, char **argv)
 	while (opened)
 		disk_close(&disk[--opened]);
 	return rc;
+}
+
+static int run_tune(int argc, char **argv)
+{
+	return each_area_run(tune_area, argc, argv, EACH_AREA_AT_ONCE);
 }
 
 const struct command_handler cmd_tune = {.opts = opts, .run = run_tune};

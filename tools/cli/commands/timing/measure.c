@@ -8,6 +8,7 @@
 
 #include "daemon/lib/sys/clock.h"
 #include "measure.h"
+#include "tools/cli/lib/disk/default_disks.h"
 #include "tools/common/prometheus.h"
 #include "tools/common/tool.h"
 
@@ -63,6 +64,8 @@ static int sample_daemon_status(struct measurement *m)
 	int rc = control_get_status_quiet(&s);
 
 	for (unsigned i = 0; i < s.areas; i++) {
+		if (!disk_is_area_selected(&s, i))
+			continue;
 		if (s.area[i].joined && s.area[i].write_us)
 			add_latency_sample(&m->disk, s.area[i].write_us);
 		if (s.area[i].joined && s.area[i].read_us)

@@ -10,7 +10,7 @@
 #include "disk.h"
 #include "tools/common/control_client.h"
 
-const char *disk_config_path;
+const char *disk_config_path, *disk_volume;
 
 static struct {
 	bool is_loaded;
@@ -78,7 +78,7 @@ int disk_find_pool(const char *name, const struct rf_config_volume **result)
 int disk_use_pool(int *argc, char ***argv)
 {
 	const struct rf_config_volume *pool = NULL;
-	int rc = disk_find_pool(*argc ? **argv : NULL, &pool);
+	int rc = disk_find_pool(*argc ? **argv : disk_volume, &pool);
 
 	if (pool)
 		use_area_disks(&file.config.area[pool->area], argc, argv);
@@ -97,24 +97,56 @@ static const struct rf_config_volume *find_named_section(int argc, char **argv)
 	return i < c->volumes ? &c->volume[i] : NULL;
 }
 
+int disk_find_selected_area(uint32_t *area)
+{
+	const struct rf_config *c = &file.config;
+	const int rc = disk_volume ? disk_require_config() : 0;
+	uint32_t i;
+
+	*area = UINT32_MAX;
+	if (rc || !disk_volume)
+		return rc;
+	i = rf_config_find_volume(c, disk_volume);
+	if (i == c->volumes)
+		return fail(RF_EXIT_NO_SUCH,
+			    "%s defines no volume or pool named '%s'. `ringfence status` lists "
+			    "them.",
+			    c->file[0], disk_volume);
+	*area = c->volume[i].area;
+	return 0;
+}
+
+const char *disk_select_shown_volume(const char *volume, int argc)
+{
+	const struct rf_config *c = volume && !argc ? disk_config() : NULL;
+	const uint32_t i = c ? rf_config_find_volume(c, volume) : 0;
+
+	/* A single area can resolve a number or a former name by itself. */
+	if (c && (i < c->volumes || c->areas > 1))
+		disk_volume = volume;
+	return c && i < c->volumes && c->volume[i].is_pool ? NULL : volume;
+}
+
 int disk_use_configured(int *argc, char ***argv)
 {
 	const struct rf_config_volume *named = find_named_section(*argc, *argv);
+	uint32_t area;
 	int rc;
 
+	if (*argc && disk_volume)
+		return fail(RF_EXIT_USAGE, "--volume cannot be combined with DEVICE.");
 	if (named)
 		use_area_disks(&file.config.area[named->area], argc, argv);
 	if (*argc)
 		return 0;
-	rc = disk_require_config();
+	rc = disk_require_config() ?: disk_find_selected_area(&area);
 	if (rc)
 		return rc;
-	if (file.config.areas != 1)
+	if (!disk_volume && file.config.areas != 1)
 		return fail(RF_EXIT_USAGE,
-			    "%s defines %u quorum areas. Give the name of a volume or pool, "
-			    "such as %s, or the quorum disks of one area as arguments.",
+			    "%s defines %u quorum areas. Select one, as in --volume %s.",
 			    file.config.file[0], file.config.areas, file.config.volume[0].name);
-	use_area_disks(&file.config.area[0], argc, argv);
+	use_area_disks(&file.config.area[disk_volume ? area : 0], argc, argv);
 	return 0;
 }
 
@@ -124,9 +156,9 @@ int disk_use_default(int *argc, char ***argv)
 	unsigned count;
 	int rc;
 
-	if (*argc && !find_named_section(*argc, *argv))
+	if (*argc && !disk_volume && !find_named_section(*argc, *argv))
 		return 0;
-	if (!disk_config_path && !disk_config() && file.error == -ENOENT)
+	if (!*argc && !disk_config_path && !disk_config() && file.error == -ENOENT)
 		return fail(RF_EXIT_USAGE, "No DEVICE was given, and " RF_CONFIG_PATH
 					   " does not exist. Give the quorum disks as "
 					   "arguments, or use --config.");
@@ -143,17 +175,26 @@ int disk_use_default(int *argc, char ***argv)
 
 int disk_use_default_or_daemon(int *argc, char ***argv)
 {
+	uint32_t area;
 	int fd;
 
 	if (*argc || disk_config_path)
 		return disk_use_default(argc, argv);
 	if (!disk_config())
-		return 0;
+		return disk_find_selected_area(&area);
 	fd = control_connect(true);
 	if (fd < 0)
 		return disk_use_default(argc, argv);
 	close(fd);
-	return 0;
+	return disk_find_selected_area(&area);
+}
+
+bool disk_is_area_selected(const struct control_status *s, uint32_t area)
+{
+	const struct status_volume *v =
+		disk_volume ? control_find_volume(s, disk_volume) : NULL;
+
+	return !disk_volume || (v && v->area == area);
 }
 
 const struct rf_config_volume *disk_find_user(const struct rf_config *c, const char *path)

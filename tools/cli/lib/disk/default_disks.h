@@ -14,6 +14,23 @@ extern const char *disk_config_path;
 		"default " RF_CONFIG_PATH,                                               \
 		OPT_CONFIG, &disk_config_path, NULL
 
+/* The volume or pool whose quorum area is selected, or NULL. */
+extern const char *disk_volume;
+#define OPT_DISK_VOLUME                                                               \
+	"volume", "NAME",                                                             \
+		"Use only the quorum area of this volume or pool; default all areas", \
+		OPT_TEXT, &disk_volume, NULL
+/*
+ * Stores the index of the configured area that --volume selects, or UINT32_MAX for all areas.
+ * Prints any error and returns an exit code.
+ */
+int disk_find_selected_area(uint32_t *area);
+/*
+ * Lets the --volume of a command that shows only that volume also select its area. Returns the
+ * name or number to show, or NULL for all.
+ */
+const char *disk_select_shown_volume(const char *volume, int argc);
+
 /* Returns the configuration, or NULL if it cannot be loaded. It prints nothing. */
 const struct rf_config *disk_config(void);
 /*
@@ -22,7 +39,8 @@ const struct rf_config *disk_config(void);
 int disk_require_config(void);
 
 /*
- * Replaces an empty argument list with the configured quorum disks. Prints any error and
+ * Replaces an empty argument list with the quorum disks of the selected or the only area.
+ * Prints any error and
  * returns an exit code.
  */
 int disk_use_configured(int *argc, char ***argv);
@@ -34,6 +52,9 @@ int disk_use_default(int *argc, char ***argv);
  * configuration.
  */
 int disk_use_default_or_daemon(int *argc, char ***argv);
+struct control_status;
+/* Returns true unless --volume selects another area than this one of the daemon's status. */
+bool disk_is_area_selected(const struct control_status *s, uint32_t area);
 /*
  * Replaces the name of a configured pool with its quorum disks. An empty argument list selects
  * the only pool. Prints any error and returns an exit code.

@@ -281,12 +281,15 @@ int stop_request_wait(struct stop_request *s, uint64_t until_ns)
 static int open_configured_areas(struct stop_request_set *all)
 {
 	const struct rf_config *config = disk_config();
-	int rc = disk_require_config();
+	uint32_t selected = UINT32_MAX;
+	int rc = disk_require_config() ?: disk_find_selected_area(&selected);
 
 	for (uint32_t a = 0; !rc && a < config->areas; a++) {
 		const char *paths[RF_DISKS_MAX];
-		struct stop_request *s = &all->area[a];
+		struct stop_request *s = &all->area[all->count];
 
+		if (disk_volume && a != selected)
+			continue;
 		for (uint32_t d = 0; d < config->area[a].disks; d++)
 			paths[d] = config->area[a].disk[d];
 		rc = mailbox_open(&s->set, config->area[a].disks, paths);
@@ -312,7 +315,9 @@ int stop_request_set_open(struct stop_request_set *all, int argc, char **argv)
 	mailbox_set_activity = worker_set_activity;
 	if (!argc)
 		return open_configured_areas(all);
-	rc = mailbox_open(&all->area[0].set, (unsigned)argc, (const char *const *)argv);
+	rc = disk_use_configured(&argc, &argv)
+		     ?: mailbox_open(&all->area[0].set, (unsigned)argc,
+				     (const char *const *)argv);
 	all->count = !rc;
 	return rc;
 }
