@@ -5,10 +5,10 @@
  */
 #include <string.h>
 
+#include "daemon/service/definition.h"
 #include "lifecycle.h"
 #include "tools/cli/lib/disk/disk.h"
 #include "tools/cli/output.h"
-#include "tools/cli/lib/service/files.h"
 
 static const char *config_path = RF_CONFIG_PATH, *step;
 static bool local_only;
@@ -28,9 +28,10 @@ static const struct opt opts[] = {
 /* Finds the volume that a service name or volume name refers to. `name` may be NULL. */
 static int find_volume_to_grow(const char *name, uint32_t *index)
 {
-	static struct service service;
+	static struct rf_service service;
+	char error[RF_SERVICE_ERROR_BYTES];
 
-	if (name && !step && is_valid_name(name) && !service_load(&service, name))
+	if (name && !step && is_valid_name(name) && !rf_service_load(&service, name, error))
 		name = service.volume;
 	*index = name ? rf_config_find_volume(&config, name) : 0;
 	if (*index == config.volumes)
