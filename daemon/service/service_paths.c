@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "service_parts.h"
+#include "definition.h"
 #include "service_paths.h"
 
 /* The kernel follows at most this many links (path_resolution(7)). */
@@ -69,19 +69,21 @@ void late_paths_add(struct late_paths *l, const char *directory)
 		argz_add(&l->directories, &l->bytes, resolved);
 }
 
-static void add_service_mount_points(const struct service *s, void *late)
-{
-	struct service_part part;
-
-	for (unsigned i = 0; i < s->files; i++) {
-		service_part_load(&s->file[i], &part);
-		if (part.kind == PART_FILESYSTEM)
-			late_paths_add(late, part.directory);
-	}
-}
-
 void late_paths_load(struct late_paths *l)
 {
+	char error[RF_SERVICE_ERROR_BYTES];
+	struct rf_service_list list;
+
 	argz_add_sep(&l->directories, &l->bytes, "/dev:/proc:/run:/sys:/tmp", ':');
-	service_for_each(add_service_mount_points, l);
+	if (rf_service_load_all(&list, 0, error))
+		return;
+	for (unsigned n = 0; n < list.count; n++) {
+		const struct rf_service *s = &list.entry[n].service;
+
+		for (unsigned i = 0; i < s->mounts; i++)
+			late_paths_add(l, s->mount[i].path);
+		for (unsigned i = 0; i < s->binds; i++)
+			late_paths_add(l, s->bind[i].path);
+	}
+	rf_service_list_free(&list);
 }

@@ -5,14 +5,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/service/service_parts.h"
-#include "daemon/service/stop/addresses.h"
-#include "daemon/service/stop/writeback.h"
 #include "daemon/lib/sys/helper.h"
 #include "daemon/lib/sys/process.h"
 #include "daemon/lib/sys/program.h"
 #include "system_calls.h"
-#include "tools/common/control_client.h"
+#include "ringfence/control.h"
 #include "tools/common/tool.h"
 
 #define EXIT_NOT_RUN 127
@@ -44,20 +41,6 @@ static int run_with_limit(char **argv, uint32_t ms)
 	return status < 0 ? fail(EXIT_NOT_RUN, "Failed to run %s: %m", *argv) : status;
 }
 
-static int write_back_volume(const char *volume)
-{
-	const struct rf_writeback w = {.volume = volume, .stall_ms = RF_WRITEBACK_STALL_MS};
-	char error[RF_STOP_TEXT_BYTES];
-
-	return rf_writeback_run(&w, error) ? 0 : fail(RF_EXIT_IO, "%s", error);
-}
-
-static int drop_address(const struct service_address *a, const char *text)
-{
-	errno = -rf_address_drop(&(struct rf_service_address){a->family, a->prefix, a->ip, ""});
-	return errno ? fail(RF_EXIT_IO, "Failed to remove the address %s: %m", text) : 0;
-}
-
 /* Mounts, swap, md and device-mapper all claim a device exclusively (open(2), O_EXCL). */
 static int check_unclaimed(const char *device)
 {
@@ -82,14 +65,8 @@ static int run_map_command(char **argv)
 
 int system_calls_run(int argc, char **argv)
 {
-	struct service_address address;
 	uint32_t ms;
 
-	if (argc == 2 && !strcmp(argv[0], "writeback"))
-		return write_back_volume(argv[1]);
-	if (argc == 2 && !strcmp(argv[0], "drop-address") &&
-	    service_address_parse(argv[1], &address))
-		return drop_address(&address, argv[1]);
 	if (argc > 1 && !strcmp(argv[0], "fsync"))
 		return flush_paths(fsync, argv + 1);
 	if (argc > 1 && !strcmp(argv[0], "syncfs"))
@@ -102,7 +79,7 @@ int system_calls_run(int argc, char **argv)
 		return check_unclaimed(argv[1]);
 	return fail(RF_EXIT_USAGE,
 		    "Invalid arguments. Use --sys fsync PATH..., --sys syncfs PATH..., --sys "
-		    "writeback VOLUME, --sys drop-address ADDRESS/PREFIX, --sys unused DEVICE, "
+		    "unused DEVICE, "
 		    "--sys map ACTION NAME [DEVICE] or --sys limit TIME "
 		    "COMMAND...");
 }

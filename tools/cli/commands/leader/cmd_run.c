@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
-#include "daemon/service/service_list.h"
 #include "tools/common/control_client.h"
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/format/utf8.h"
@@ -57,7 +56,7 @@ static int fail_with_library_error(const struct ringfence *lease)
 		    ringfence_error(lease));
 }
 
-static int open_lease(struct run_context *r, const char *program)
+static int open_lease(struct run_context *r)
 {
 	struct rf_ctl_request unused;
 	/*
@@ -68,9 +67,7 @@ static int open_lease(struct run_context *r, const char *program)
 
 	if (rc)
 		return rc;
-	/* This script cuts the devices of the services off when its lease ends. */
-	rc = rfl_open(&r->lease, r->volume, tool.socket, 0,
-		      !strcmp(program, STEPS_DIR "/device"));
+	rc = ringfence_open(&r->lease, r->volume, tool.socket);
 	if (rc == -EINVAL && !r->lease->exit_code)
 		return control_fail_unreachable(-ENAMETOOLONG);
 	return rc ? fail_with_library_error(r->lease) : 0;
@@ -179,7 +176,7 @@ static int run_leader_command(int argc, char **argv)
 	r.signals = launcher_open_signals();
 	if (r.signals < 0)
 		return fail(RF_EXIT_AGAIN, "Failed to create a signalfd: %m.");
-	rc = open_lease(&r, argv[1]);
+	rc = open_lease(&r);
 	if (!rc)
 		rc = run_while_leading(&r, argv + 1);
 	ringfence_close(r.lease);
