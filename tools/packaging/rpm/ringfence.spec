@@ -47,12 +47,11 @@ Requires(pre):  coreutils, grep, sed
 Requires:       device-mapper
 Requires:       e2fsprogs
 Requires:       (iproute or iproute2)
-Requires:       iputils
 Requires:       kmod
 Requires:       openssh-clients
 Requires:       util-linux
 Requires:       xfsprogs
-Recommends:     libndp
+Recommends:     iputils
 Recommends:     systemd
 OrderWithRequires: systemd
 
@@ -191,6 +190,8 @@ fi
 if [ "$1" -eq 0 ] && command -v systemctl >/dev/null; then
     systemctl --no-reload disable %{units} || :
     [ ! -d /run/systemd/system ] || systemctl stop %{units} || :
+    # The daemon needs the supervisor to stop the services.
+    [ ! -d /run/systemd/system ] || systemctl stop ringfence-supervisor.service || :
     # Remove the gates while the programs that do so are still installed.
     [ ! -d /run/systemd/system ] || systemctl stop ringfence-gates.service || :
 fi
@@ -211,7 +212,7 @@ if [ $? -eq 78 ] && ! ringfenced --check-config -c /var/lib/ringfence/config-las
     echo "$why" >&2
     echo "The old daemon is still running. Fix the configuration, then run: systemctl restart ringfenced" >&2
 else
-    systemctl try-restart ringfenced.service || :
+    systemctl try-restart ringfence-supervisor.service ringfenced.service || :
 fi
 
 %post -n libringfence0 -p /sbin/ldconfig
