@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "daemon/lib/sys/errmsg.h"
 #include "daemon/lib/sys/file_permissions.h"
@@ -59,14 +60,17 @@ static int load_file(struct rf_service *s, const char *directory, const char *na
 /* The copy is not readable by more users than the file, which may contain a password. */
 static int remember(const struct rf_service *s, char *error)
 {
-	const char *path = path_of(RF_SERVICES_VALID_DIR, s->name);
+	const char *copy = path_of(RF_SERVICES_VALID_DIR, s->name),
+		   *file = path_of(RF_SERVICES_DIR, s->name);
 	char *text = rf_service_format(s);
-	int rc = rf_text_file_write(path, text, error);
+	int rc = rf_text_file_write_like(copy, text, file, error);
 	struct stat st;
 
 	free(text);
-	if (rc >= 0 && !stat(path_of(RF_SERVICES_DIR, s->name), &st))
-		chmod(path, st.st_mode & 0644);
+	if (!stat(file, &st))
+		chmod(copy, st.st_mode & 0644);
+	else if (errno == ENOENT && rc > 0)
+		unlink(copy); /* rf_service_delete() has run since the file was read. */
 	return rc < 0 ? rc : 0;
 }
 

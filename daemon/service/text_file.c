@@ -75,7 +75,7 @@ static int create_parents(const char *path, char *error)
 }
 
 /* Both systemd and ringfence ignore the temporary name, because of its suffix. */
-int rf_text_file_write(const char *path, const char *text, char *error)
+int rf_text_file_write_like(const char *path, const char *text, const char *model, char *error)
 {
 	char temporary[PATH_MAX], *old;
 	const ssize_t old_bytes = rf_text_file_read(path, &old, error);
@@ -92,7 +92,7 @@ int rf_text_file_write(const char *path, const char *text, char *error)
 	if (fd < 0)
 		return fail_errno("write the file", path);
 	/* An administrator may have restricted a file that contains a password. */
-	if (fchmod(fd, stat(path, &st) ? 0644 : st.st_mode & 0644) ||
+	if (fchmod(fd, stat(model, &st) ? 0644 : st.st_mode & 0644) ||
 	    dprintf(fd, "%s", text) < 0 || fsync(fd) || rename(temporary, path) ||
 	    rf_sync_parent_directory(path)) {
 		rc = fail_errno("write the file", path);
@@ -100,6 +100,11 @@ int rf_text_file_write(const char *path, const char *text, char *error)
 	}
 	close(fd);
 	return rc ?: 1;
+}
+
+int rf_text_file_write(const char *path, const char *text, char *error)
+{
+	return rf_text_file_write_like(path, text, path, error);
 }
 
 int rf_text_file_remove(const char *path, char *error)
