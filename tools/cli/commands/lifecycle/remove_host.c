@@ -11,6 +11,8 @@
 #include "daemon/lib/array/array.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "daemon/service/definition.h"
+#include "daemon/service/local_request.h"
+#include "daemon/service/systemd/sync.h"
 #include "lifecycle.h"
 #include "tools/cli/lib/disk/pool_read.h"
 #include "tools/cli/lib/service/systemctl.h"
@@ -160,21 +162,49 @@ static bool is_managed_by_systemd(const struct removal *r)
 	       (!find_cluster_daemon(r, &pid) && pid && unit.pid == (uint64_t)pid);
 }
 
+/* Without a supervisor, the stop of the daemon ends the services. */
+static int stop_volume_services(const char *volume)
+{
+	const int fd = rf_local_request_send(RF_LOCAL_DOWN, RF_LEVEL_DEVICES, volume);
+	struct progress progress = progress_begin(0);
+	struct rf_local_reply reply = {.code = RF_EXIT_TIMED_OUT,
+				       .text = "The stop has timed out."};
+
+	if (fd < 0)
+		return 0;
+	while (!rf_local_request_receive(fd, EXIT_POLL_MS, &reply) &&
+	       progress_note(&progress, "the services of %s to stop", volume) < HOST_STEP_MS)
+		;
+	close(fd);
+	return reply.code ? fail((int)reply.code, "%s: Failed to stop the services of %s: %s",
+				 hosts_local()->name, volume, reply.text)
+			  : 0;
+}
+
 int remove_stop_services(const struct removal *r)
 {
-	return is_managed_by_systemd(r) ? systemctl_run("stop", "ringfence-leader@*.target")
-					: 0;
+	int rc;
+
+	if (!is_managed_by_systemd(r))
+		return 0;
+	rc = systemctl_run("stop", "ringfence-leader@*.target");
+	for (uint32_t i = 0; !rc && i < r->config.volumes; i++)
+		rc = stop_volume_services(r->config.volume[i].name);
+	return rc;
 }
 
 static int remove_services(const struct removal *r)
 {
 	char error[RF_SERVICE_ERROR_BYTES];
 	struct rf_service_list all;
-	int rc = rf_service_load_all(&all, 0, error) ? fail(RF_EXIT_IO, "%s", error) : 0;
+	int rc = 0;
 
+	if (rf_service_convert_all(error) || rf_service_load_all(&all, 0, error))
+		return fail(RF_EXIT_IO, "%s: %s", hosts_local()->name, error);
 	for (const struct rf_service_entry *e = all.entry; !rc && e < all.entry + all.count;
 	     e++)
-		if (rf_config_find_volume(&r->config, e->service.volume) < r->config.volumes)
+		if (!e->is_usable ||
+		    rf_config_find_volume(&r->config, e->service.volume) < r->config.volumes)
 			rc = host_run_step(hosts_local(), "remove a service",
 					   HOST_ARGV("ringfence", "setup", "--remove",
 						     "--force", "--local", "--config",
@@ -219,6 +249,8 @@ int remove_stop_host(const struct removal *r)
 		return rc;
 	if (is_managed || !strcmp(r->config_path, RF_CONFIG_PATH))
 		rc = remove_services(r);
+	if (!rc && is_managed)
+		rc = systemctl_run("stop", "ringfence-supervisor.service");
 	return rc ?: host_run_step(hosts_local(), "remove the gates", HOST_ARGV("ringfence", "detach", "--all", "--config", r->config_path)) ?: check_reserved_devices_unused(r);
 }
 
