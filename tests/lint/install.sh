@@ -64,7 +64,8 @@ expected() {
 	echo "644 etc/needrestart/conf.d/ringfence.conf"
 	echo "755 usr/libexec/ringfence/ringfence-supervisor"
 	echo "755 etc/ringfence/hooks.d/40-storage"
-	echo "755 etc/ringfence/hooks.d/50-systemd"
+	for f in 40-storage 50-systemd; do echo "755 etc/ringfence/hooks.d/$f"; done
+	for f in tools/integration/profiles/*.conf; do echo "644 usr/share/ringfence/profiles/${f##*/}"; done
 	echo "644 usr/share/bash-completion/completions/ringfence"
 }
 if ! diff <(expected | sort) <(cd "$inst" && find . -type f -printf '%m %P\n' | sort); then
