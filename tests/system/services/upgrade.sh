@@ -3,7 +3,7 @@
 # limit: 900
 # The packages of the latest release set up PostgreSQL, which then commits rows all the time. The hosts
 # are upgraded one by one, and the database must not notice. Moves and failovers must work between the
-# releases, and afterwards with the old units and the new ones. No acknowledged row may be lost.
+# releases, and after the conversion of the service. No acknowledged row may be lost.
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/server-options.sh"
 . "$(dirname "$0")/../../lib/database.sh"
@@ -31,6 +31,19 @@ runs_next_version() {
 	on "$1" ringfence --json status | json_true ".daemon.release == \"$NEXT\""
 }
 
+is_converted() {
+	on "$1" sh -c 'test -e /etc/ringfence/services/pg.conf && ! test -e /etc/ringfence/services/pg -o -e /etc/ringfence/steps'
+}
+
+# install_next N: upgrade the packages of host N, and wait for the conversion.
+install_next() {
+	on_machine "$1" units_install next && wait_until 60 is_converted "$1"
+}
+
+has_stopped() {
+	on "$1" sh -c "! test -e /dev/ringfence/$LAB_VOLUME && ! pgrep -x postgres"
+}
+
 await_protection() {
 	must 90 "the service is protected on host $HOST" on "$HOST" ringfence status --check
 }
@@ -49,7 +62,7 @@ move() {
 	expect_exit 0 on "$HOST" ringfence --json move pg
 	expect_output '"clean": *true'
 	db_commits_on "$OTHER"
-	must 30 "the service stops on the other host" status_says "$OTHER" 'service pg: stopped$'
+	must 30 "the service stops on the other host" has_stopped "$OTHER"
 	say "$SECONDS s: moved to host $HOST"
 }
 
@@ -76,25 +89,27 @@ db_commits_on "$OTHER"
 # ---- the standby is upgraded ----
 
 await_protection
-unnoticed on_machine "$OTHER" units_install next
+unnoticed install_next "$OTHER"
 must 30 "the standby runs the new version" runs_next_version "$OTHER"
 move
 move
 fail_over
 fail_over
 
-# ---- the leader is upgraded, and keeps the fencer and the units of the release ----
+# ---- the leader is upgraded, and keeps the fencer, the mount and the address of the release ----
 
 await_protection
-db_unnoticed "the package upgraded" on_machine "$HOST" units_install next
+db_unnoticed "the package upgraded" install_next "$HOST"
 expect "the leader runs the new version" runs_next_version "$HOST"
+expect "the hosts have converted the service differently" \
+	[ "$(on 1 ringfence service show pg)" = "$(on 2 ringfence service show pg)" ]
 db_unnoticed "a quick watchdog" on "$HOST" bash -ec "$("$LAB_ROOT/tests/system/manual/example" "$LAB_ROOT/man/ringfenced.8.md" watchdog)"
 db_unnoticed "the daemon hangs" on "$HOST" systemctl kill --kill-who=main --signal=STOP ringfenced
 expect "the watchdog ended it" on "$HOST" journalctl --quiet --unit ringfenced --grep 'Watchdog timeout'
 move
 fail_over
 
-# ---- the steps after an upgrade ----
+# ---- the command that created the service still works ----
 
 await_protection
 for n in "$OTHER" "$HOST"; do
