@@ -23,6 +23,7 @@
 #include "daemon/lib/sys/secret.h"
 #include "daemon/control/server.h"
 #include "daemon/storage/heartbeat_monitor.h"
+#include "daemon/health/placement.h"
 #include "daemon/health/supervision.h"
 #include "daemon/storage/reopen.h"
 #include "daemon/storage/volume_wait.h"
@@ -469,6 +470,7 @@ static void attach_to_loop(struct daemon *d)
 	rf_fault_notify_attach(d);
 	rf_failover_attach(d);
 	rf_supervision_attach(d);
+	rf_placement_attach(d);
 	rf_peer_names_attach(d);
 	rf_network_probe_attach(d);
 	rf_vm_rollback_attach(d);
