@@ -309,7 +309,6 @@ struct daemon {
 		char path[RF_CRASH_MARKER_BYTES]; /* Path of the pause marker file (pause.h). */
 		/* Wall-clock time at which the node was paused, or 0 if it is not paused. */
 		uint64_t since_unix_ns;
-		char drain_path[RF_CRASH_MARKER_BYTES];
 		uint64_t
 			drained_unix_ns; /* The same for a drain, which also pauses the node. */
 	} pause;

@@ -12,6 +12,8 @@
 #include "daemon/lib/log/log.h"
 #include "pause.h"
 
+static char drain_path[RF_CRASH_MARKER_BYTES];
+
 /*
  * Return the modification time of the pause marker, which is when the node was paused. Returns
  * 0 if there is no valid marker.
@@ -63,8 +65,8 @@ void rf_pause_open(struct daemon *d, const char *socket)
 	if (n < 0 || (size_t)n >= sizeof(d->pause.path))
 		d->pause.path[0] = 0;
 	d->pause.since_unix_ns = read_pause_marker(d->pause.path);
-	rf_drain_get_path(d->pause.drain_path, sizeof(d->pause.drain_path), socket);
-	d->pause.drained_unix_ns = read_pause_marker(d->pause.drain_path);
+	rf_drain_get_path(drain_path, sizeof(drain_path), socket);
+	d->pause.drained_unix_ns = read_pause_marker(drain_path);
 }
 
 static void dispatch_pause_event(struct daemon *d, bool paused)
@@ -108,7 +110,7 @@ int rf_pause_serve(struct daemon *d, uint32_t verb, uint32_t flags)
 void rf_pause_restore(struct daemon *d)
 {
 	/* A command may have changed the file before the control socket existed. */
-	d->pause.drained_unix_ns = read_pause_marker(d->pause.drain_path);
+	d->pause.drained_unix_ns = read_pause_marker(drain_path);
 	if (d->pause.drained_unix_ns)
 		rf_log(RF_LOG_WARNING, "This host is drained and takes over no volume. Run "
 				       "`ringfence admit` to end that.");
