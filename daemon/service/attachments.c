@@ -10,6 +10,7 @@
 #include "daemon/lib/sys/block.h"
 #include "daemon/lib/sys/mount_table.h"
 #include "daemon/lib/sys/text.h"
+#include "ringfence/error.h"
 #include "service_paths.h"
 
 #define FSTAB "/etc/fstab"
@@ -203,7 +204,7 @@ static int check_fstab_entry(void *search, struct libmnt_fs *fs)
 static int fail_mount_table(const char *path, int rc, char error[RF_SERVICE_ERROR_BYTES])
 {
 	snprintf(error, RF_SERVICE_ERROR_BYTES, "%.256s: Failed to read the mount table: %s.",
-		 path, strerror(-rc));
+		 path, rf_error_text(-rc));
 	return rc;
 }
 

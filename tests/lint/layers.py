@@ -84,7 +84,7 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/cli/lib/format", "disk daemon/lib/inflight"),
     ("tools/cli/lib/hosts", "fence"),
     ("tools/cli/lib/checks", "hosts daemon/lib/inflight"),
-    ("tools/cli/lib/service", "hosts"),
+    ("tools/cli/lib/service", "hosts daemon/service/steps"),
     ("tools/cli/lib/status", "service"),
     ("tools/cli/lib/cluster", "checks format service"),
 ]

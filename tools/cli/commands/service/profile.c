@@ -237,7 +237,8 @@ int setup_plan_watch(const struct setup *s)
 			note("%s", check.profiles.profile[i].note);
 	if (check.profiles.count && !service->mounts)
 		note("Warning: The service has no mount, so each host serves its own files.");
-	if (rf_check_exists(&check) || !strcmp(service->check, "none") || !service->units)
+	if (rf_check_exists(&check) || !strcmp(service->check, RF_SERVICE_NONE) ||
+	    !service->units)
 		return 0;
 	if (*w.detached && !*w.watched && !*w.forking && has_new_unit(s))
 		return fail(
