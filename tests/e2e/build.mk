@@ -41,6 +41,7 @@ E2E_TESTS := \
 	tests/e2e/leader-kill.sh \
 	tests/e2e/handover.sh \
 	tests/e2e/drain.sh \
+	tests/e2e/service-records.sh \
 	tests/e2e/orderly-stop.sh \
 	tests/e2e/stop-writeback.sh \
 	tests/e2e/stop-quorum-path.sh \

@@ -4,4 +4,4 @@
 .PHONY: check-upgrade
 check-upgrade: test-programs
 	@RF_SIDE_BY_SIDE=2 tests/lib/run upgrade $(patsubst %,tests/e2e/upgrade/%.sh,rolling sessions agent pool evict pool-reservation \
-		mixed-reservation volume-reservation server)
+		mixed-reservation volume-reservation server stops)
