@@ -512,7 +512,6 @@ int rf_daemon_start(struct daemon *d, const char *config_path, const char *socke
 	read_boot_id(d->boot_id);
 	d->has_units = !strcmp(socket, RF_CTL_PATH) && !access(RF_SYSTEMD_SOCKET, F_OK);
 	if (rf_next_leader_init(d) != 0 || rf_stop_init(d) != 0 || rf_failover_init(d) != 0 ||
-	    rf_supervision_init(d) != 0 ||
 	    rf_metrics_open(d->metrics, d->config.volumes, d->config.areas) != 0 ||
 	    getrandom(&d->incarnation, sizeof(d->incarnation), 0) != 8 ||
 	    getrandom(&salt, sizeof(salt), 0) != 8)
@@ -522,6 +521,8 @@ int rf_daemon_start(struct daemon *d, const char *config_path, const char *socke
 	code = open_areas(d, socket);
 	if (!code && !d->leaving)
 		code = create_volume_states(d);
+	if (!code && !d->leaving && rf_supervision_init(d) != 0)
+		code = rf_log_fatal(RF_EXIT_AGAIN, NO_MEMORY_TEXT);
 	if (!code && !d->leaving)
 		code = rf_host_name_check_node_id(d);
 	if (!code && !d->leaving)
