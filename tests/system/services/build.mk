@@ -10,7 +10,8 @@ ifeq ($(rf_quick),)
 	@RF_SIDE_BY_SIDE=3 tests/lib/run services tests/system/services/database.sh tests/system/services/setup.sh \
 		tests/system/services/failover.sh tests/system/services/parts.sh tests/system/services/adoption.sh \
 		tests/system/services/test-failover.sh tests/system/services/surroundings.sh tests/system/services/lvm-shutdown.sh tests/system/services/orderly-stop.sh \
-		tests/system/services/stop-accidents.sh tests/system/services/stop-own-units.sh tests/system/services/checks.sh
+		tests/system/services/stop-accidents.sh tests/system/services/stop-own-units.sh tests/system/services/checks.sh \
+		tests/system/services/file.sh
 else
 	@RF_SIDE_BY_SIDE=3 tests/lib/run services $(addprefix tests/system/services/,orderly-stop.sh database.sh setup.sh parts.sh)
 endif
@@ -27,4 +28,4 @@ check-services-zfs: test-programs
 	@VM=$(firstword $(VM)) $(call rf_record,services-zfs,^ok ) tests/system/services/vm.sh zfs
 
 check-services-upgrade: deb-next test-programs
-	@tests/lib/run services-upgrade tests/system/services/upgrade.sh
+	@tests/lib/run services-upgrade tests/system/services/upgrade.sh tests/system/services/conversion.sh

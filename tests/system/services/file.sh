@@ -77,8 +77,7 @@ expect_exit 0 on "$HOST" ringfence service
 expect_output 'No service is defined'
 on_leader 'ringfence setup service disk --mkfs ext4 --mount /srv/disk
 	ringfence stop --unmount disk
-	ringfence setup --remove disk
-	ringfence start '"$LAB_VOLUME"
+	ringfence setup --remove disk'
 page_example file | on "$OTHER" ringfence service apply - || lab_fail "the example is refused"
 await_protection
 expect "the file was not stored as it is" [ "$(on "$HOST" cat $file)" = "$(page_example file)" ]
