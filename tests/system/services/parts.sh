@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 400
 # Removes the addresses, the filesystem and the device of a running service. Each loss must be
-# reported, and must be repaired or cause a failover.
+# reported, and must be repaired or cause a failover. tests/e2e/service-*.sh test the steps alone.
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/server-options.sh"
 . "$(dirname "$0")/../../lib/service-hosts.sh"
@@ -22,44 +22,79 @@ is_announced() {
 	[ "$(on_client ip neighbour | grep -c 02:00:00:00:00:01)" = 0 ]
 }
 
-restored_addresses() {
-	on_leader 'systemctl kill ringfence-app-announce'
+# has_lifetime PATTERN
+has_lifetime() {
+	[ "$(on "$HOST" ip -o address | grep -cE " (192.0.2.20|fd99::20)/.* valid_lft $1")" = 2 ]
+}
+
+lacks_an_address() {
+	! has_addresses 2
+}
+
+forget_neighbours() {
 	on_client ip neighbour replace 192.0.2.20 lladdr 02:00:00:00:00:01 nud stale dev br0
 	on_client ip neighbour replace fd99::20 lladdr 02:00:00:00:00:01 nud stale dev br0
-	on_leader 'ip address delete 192.0.2.20/24 dev eth0; ip address delete fd99::20/64 dev eth0'
+}
+
+count_mounts() {
+	on "$HOST" journalctl -u ringfence-supervisor | grep -c 'app: Mounted'
+}
+
+restored_addresses() {
+	local mounts
+	mounts=$(count_mounts)
+	on_leader 'kill -KILL $(pgrep ringfence-addr)
+		ip address delete 192.0.2.20/24 dev eth0; ip address delete fd99::20/64 dev eth0'
+	forget_neighbours
 	must 30 "both addresses are restored" has_addresses 2
 	must 30 "both addresses are announced" is_announced
-	expect_exit 0 on "$OTHER" env VOLUME=vol0 /etc/ringfence/steps/address restore 192.0.2.20/24
 	HOST=$OTHER expect "a standby has restored an address" has_addresses 0
+	expect "the filesystem was mounted again" [ "$(count_mounts)" = "$mounts" ]
 }
 
-neighbouring_address() {
-	on_leader 'export INTERFACE=eth1 PATH=$PATH:/etc/ringfence/steps
-		echo 0 | tee /proc/sys/net/ipv4/conf/*/promote_secondaries
-		address start 198.51.100.20/24 198.51.100.21/24
-		address stop 198.51.100.20/24
-		ip address delete 198.51.100.21/24 dev eth1'
+# The lifetime is 4 s.
+kept_addresses() {
+	await_protection
+	must 30 "the addresses have a lifetime" has_lifetime '[0-9]+sec'
+	on_leader 'systemctl kill --kill-whom main --signal STOP ringfence-supervisor'
+	never 6 "an address has expired while the supervisor hung" lacks_an_address
+	on_leader 'systemctl kill --kill-whom main --signal KILL ringfence-supervisor; systemctl restart ringfenced'
+	never 6 "an address has expired after the restarts" lacks_an_address
+	expect_exit 0 on "$OTHER" systemctl stop ringfenced
+	must 30 "the addresses are permanent without a standby" has_lifetime forever
+	expect_exit 0 on "$OTHER" systemctl start ringfenced
 }
 
-# is_reported COMMAND PATTERN: cause a fault, and repair it with the command in the status.
-is_reported() {
+has_logged() {
+	on "$HOST" journalctl -u ringfenced --after-cursor "$CURSOR" | grep -Eq -- "$1"
+}
+
+is_writable() {
+	status_says "$HOST" 'service app: running' &&
+		on "$HOST" sh -ec 'mountpoint /srv/app; dd if=/dev/zero of=/srv/app/x count=1 conv=fsync; test -b /dev/ringfence/vol0/1'
+}
+
+# is_repaired COMMAND PATTERN: cause a fault, which must be logged and repaired on the same host.
+is_repaired() {
+	CURSOR=$(on "$HOST" journalctl -n 0 --show-cursor | sed -n 's/^-- cursor: //p')
 	on_leader "$1"
-	must 30 "status reports the result of $1" status_says "$HOST" "service app: failed.*$2"
-	on_leader "$(grep -o 'systemctl restart [^`]*' "$LAB/status" | tail -n 1)"
-	must 60 "the service runs again" status_says "$HOST" 'service app: running'
+	must 30 "the daemon logs the result of $1" has_logged "$2"
+	must 60 "the service works again" is_writable
+	on_leader 'ringfence start app'
 }
 
-reported_faults() {
-	is_reported 'mount -o remount,ro /srv/app' read-only
-	is_reported 'xfs_io -x -c shutdown /srv/app' 'I/O errors'
-	is_reported 'echo test >/sys/fs/ext4/$(basename $(realpath /dev/ringfence/vol0/1))/trigger_fs_error' '(read-only|I/O errors)'
-	is_reported 'rm /dev/ringfence/vol0/1' 'is missing'
-	is_reported 'sync -f /srv/app; kill -KILL $(pidof nbdfuse)' nbdfuse
+repaired_faults() {
+	is_repaired 'mount -o remount,ro /srv/app' read-only
+	is_repaired 'xfs_io -x -c shutdown /srv/app' 'I/O errors'
+	is_repaired 'echo test >/sys/fs/ext4/$(basename $(realpath /dev/ringfence/vol0/1))/trigger_fs_error' '(read-only|I/O errors)'
+	is_repaired 'umount --lazy /srv/app' 'is not mounted'
+	is_repaired 'rm /dev/ringfence/vol0/1' 'is missing'
+	is_repaired 'sync -f /srv/app; kill -KILL $(pidof nbdfuse)' nbdfuse
 }
 
 stalled_storage() {
 	on_leader 'kill -STOP $(pidof nbdfuse); systemd-run -p Type=exec dd if=/dev/zero of=/srv/app/x count=1 conv=fsync'
-	must 30 "stalled storage is not a fault" status_says "$HOST" 'service app: running'
+	never 3 "stalled storage is taken for a fault" status_says "$HOST" 'service app: [^r]|service app: restarting'
 	on_leader 'kill -CONT $(pidof nbdfuse)'
 }
 
@@ -95,16 +130,36 @@ fails_over() {
 	HOST=$OTHER expect "the previous leader has kept an address" has_addresses 0
 }
 
+# The second fault cannot be repaired, because no interface is left in the network of the address.
 failovers() {
-	fails_over 'umount --lazy /srv/app' 'is not mounted'
-	fails_over 'ip address flush dev eth0 to 192.0.2.0/24' '192.0.2.20 of service app is missing'
+	fails_over 'umount --lazy /srv/app; mount -t tmpfs -o ro cover /srv' 'mount point /srv/app'
+	expect_exit 0 on "$OTHER" sh -ec "umount /srv; ${app[*]} --failover none"
+	on_leader "${app[*]} --failover none"
+	fails_over 'ip address flush dev eth0 to 192.0.2.0/24' 'network of 192.0.2.20'
 }
 
-lab_needs xfs_io ndptool
+hung_daemon() {
+	await_protection
+	must 30 "the addresses have a lifetime" has_lifetime '[0-9]+sec'
+	on_leader 'systemctl service-watchdogs no; systemctl kill --kill-whom main --signal STOP ringfenced ringfence-supervisor'
+	must 30 "the kernel removes the addresses" has_addresses 0
+	HOST=$OTHER OTHER=$((3 - OTHER))
+	must 30 "the other host has the addresses" has_addresses 2
+	expect_exit 0 on "$OTHER" systemctl kill --kill-whom main --signal CONT ringfence-supervisor ringfenced
+	HOST=$OTHER never 3 "the previous leader has added an address again" has_addresses 2
+}
+
+lab_conf_more() {
+	printf '[health]\nhandovers-per-hour = 30\n'
+}
+
+lab_needs xfs_io
 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --in-flight 5s --slot-timeout 5s
 expect_exit 0 on "$OTHER" "${app[@]}" --failover none
 expect_exit 0 on "$HOST" "${app[@]}" --failover none --mkfs ext4
-for step in restored_addresses neighbouring_address reported_faults stalled_storage private_export_name server_restart failovers; do
+[ $# != 0 ] || set -- restored_addresses kept_addresses repaired_faults stalled_storage private_export_name \
+	server_restart hung_daemon failovers
+for step; do
 	$step
 	say "$SECONDS s: $step"
 done
