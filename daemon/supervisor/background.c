@@ -211,7 +211,8 @@ static void submit_rehearsal_task(struct service *s)
 		return;
 	if (has_time_come(s->next_rehearsal_ms)) {
 		s->next_rehearsal_ms = supervisor.now_ms + REHEARSAL_INTERVAL_MS;
-		service_submit(s, WORKER_REHEARSAL, (struct task_request){.kind = TASK_REHEARSE});
+		service_submit(s, WORKER_REHEARSAL,
+			       (struct task_request){.kind = TASK_REHEARSE});
 	} else if (s->orders.flags & RF_ORDER_RUNS_ELSEWHERE && s->volume->role == LEAD_NONE &&
 		   s->context.service.addresses &&
 		   is_task_due(s, WORKER_REHEARSAL, PROBE_INTERVAL_MS)) {

@@ -149,19 +149,29 @@ static void on_job_removed(sd_bus_message *m)
 									    : w->staged.result);
 }
 
+/* A reload by the supervisor must not cause the next one, even if it has changed nothing. */
+static void on_reloading(sd_bus_message *m)
+{
+	static bool is_own;
+	int begins = 0;
+
+	sd_bus_message_read(m, "b", &begins);
+	if (begins)
+		is_own = supervisor.is_syncing;
+	else if (!is_own)
+		supervisor.has_news = supervisor.has_reloaded = true;
+}
+
 static int on_message(sd_bus_message *m, void *unused, sd_bus_error *error)
 {
-	int is_reloading = 1;
-
 	(void)unused;
 	(void)error;
 	if (sd_bus_message_is_signal(m, PROPERTIES, "PropertiesChanged"))
 		on_properties_changed(m);
 	else if (sd_bus_message_is_signal(m, RF_SYSTEMD ".Manager", "JobRemoved"))
 		on_job_removed(m);
-	else if (sd_bus_message_is_signal(m, RF_SYSTEMD ".Manager", "Reloading") &&
-		 sd_bus_message_read(m, "b", &is_reloading) > 0 && !is_reloading)
-		supervisor.has_news = supervisor.has_reloaded = true;
+	else if (sd_bus_message_is_signal(m, RF_SYSTEMD ".Manager", "Reloading"))
+		on_reloading(m);
 	else if (sd_bus_message_is_signal(m, "org.freedesktop.DBus.Local", "Disconnected"))
 		supervisor.has_news = true;
 	return 0;

@@ -179,6 +179,7 @@ static void synchronize_units(void)
 	static const struct task_context no_context;
 
 	if (worker_collect(&syncer)) {
+		supervisor.is_syncing = false;
 		finish_sync();
 		worker_kill(&syncer);
 	}
@@ -195,6 +196,7 @@ static void synchronize_units(void)
 	if (!sync_ms || !worker_is_idle(&syncer) || !has_time_come(sync_ms))
 		return;
 	sync_ms = 0;
+	supervisor.is_syncing = true;
 	was_conversion = supervisor.has_daemon && !is_converted;
 	worker_submit(&syncer, "ringfence-sync", &no_context,
 		      &(struct task_request){.kind = TASK_SYNC, .converts = was_conversion});

@@ -11,7 +11,7 @@
 /* Each of these units runs a process, which should not compete with a takeover for the CPU. */
 #define STOP_DELAY_MS 1000
 #define START_DELAY_MS 3000
-#define RETRY_MS 5000
+#define RETRY_MS 30000
 
 static void add_front(struct service *s, enum rf_service_level level, struct watch *w)
 {
@@ -96,6 +96,9 @@ static void follow_part(struct watch *w, bool should_start, bool should_stop)
 {
 	const enum unit_activity activity = w->state.now.activity;
 
+	if (w->event == UNIT_START_FAILED && w->is_marked)
+		journal(SD_WARNING, "%s has failed to start (%s). Run `ringfence doctor`.",
+			w->name, w->cause);
 	if (!activity || unit_has_job(&w->state))
 		return;
 	if (w->is_marked) {
@@ -105,7 +108,8 @@ static void follow_part(struct watch *w, bool should_start, bool should_stop)
 	}
 	if (supervisor.is_shutdown)
 		return;
-	if ((activity == UNIT_ACTIVE) != w->is_stop_requested)
+	if ((activity == UNIT_ACTIVE) != w->is_stop_requested ||
+	    (!should_start && !should_stop))
 		w->request_ms = 0;
 	if (activity == UNIT_FAILED)
 		bus_reset_unit(w);

@@ -148,8 +148,9 @@ struct supervisor {
 	bool has_news;     /* An event has been recorded since the last pass began. */
 	bool is_shutdown;
 	bool has_daemon;   /* A daemon that knows RF_CTL_SUPERVISE has replied. */
-	bool has_reloaded; /* systemd has reloaded its units since the last pass. */
+	bool has_reloaded; /* Another program has reloaded systemd since the last pass. */
 	bool has_services; /* The service files have been loaded once. */
+	bool is_syncing;   /* A worker derives the units, and may reload systemd. */
 	bool awaits_files; /* Changed files have not been loaded yet. */
 };
 
