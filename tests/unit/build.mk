@@ -11,6 +11,7 @@ rf_unit_archives_cli := librf-cli librf-tools librf-steps libringfence $(RF_LIB)
 rf_unit_archives_status := librf-cli librf-tools librf-steps librf-daemon librf-core libringfence $(RF_LIB)
 rf_unit_archives_library := libringfence
 rf_unit_archives_lvm := librf-lvm $(RF_LIB)
+rf_unit_archives_supervisor := librf-supervisor-logic
 
 rf_unit_pkgs_lib := libsodium inih
 rf_unit_pkgs_daemon := liburing libsodium inih
@@ -21,6 +22,7 @@ rf_unit_pkgs_status := $(RF_CLI_PKGS)
 rf_unit_test = $(eval $(call rf_test,$(subst _,-,$(patsubst test_%.c,%,$(firstword $(2)))),\
 	$(addprefix tests/unit/,$(2)),$(rf_unit_archives_$(1)),$(rf_unit_pkgs_$(1))))
 
+$(call rf_unit_test,supervisor,test_supervisor.c)
 $(call rf_unit_test,lib,test_block.c)
 $(B)/tests/block: private LDLIBS += -Wl,--wrap=readdir
 $(call rf_unit_test,lib,test_block_dm.c)
