@@ -47,6 +47,7 @@ print_epoch() {
 install_app() {
 	on "$1" sh -c 'cat >/lib/systemd/system/app.service' <<-'END'
 		[Service]
+		ExecStartPre=test ! -e /run/crash
 		ExecStart=sh -c 'trap "exit 143" TERM; trap "exit 0" USR1; sleep infinity & wait'
 		ExecStop=sh -c 'touch /run/stopping; while [ -e /run/hold ]; do sleep 0.1; done; echo >>/srv/data/stops'
 	END
@@ -80,10 +81,12 @@ refused_moves() {
 	await_protection
 	run "$HOST" 105 'No such host' move data --to c
 	run "$OTHER" 0 'already on' move data --to "${names[HOST]}"
-	on "$OTHER" mv /etc/ringfence/services/data /tmp/
+	on "$OTHER" mv /etc/ringfence/services/data.conf /tmp/
+	expect_exit 0 on "$OTHER" rm /var/lib/ringfence/services/data.conf
+	expect_exit 0 on "$OTHER" systemctl restart ringfence-supervisor
 	must 30 "the leader learns of the removal" status_says "$HOST" 'lacks a service'
 	run "$HOST" 78 'data is not installed\|lacks a service' move data
-	on "$OTHER" mv /tmp/data /etc/ringfence/services/
+	on "$OTHER" mv /tmp/data.conf /etc/ringfence/services/
 	await_protection
 	expect_exit 0 on "$OTHER" ringfence pause
 	run "$OTHER" 75 paused move data
@@ -159,17 +162,22 @@ orderly_stops() {
 failed_unit() {
 	expect_exit 0 on "$HOST" systemctl restart ringfenced
 	await_protection
-	run "$HOST" 0 keep "${data[@]}" --local --failover network
-	on "$HOST" systemctl kill --kill-whom=main -s USR1 app
-	must 30 "the fault is reported without a failover" status_says "$HOST" 'app.service is not running'
-	expect_exit 0 on "$HOST" systemctl start app
+	local epoch
+	epoch=$(print_epoch)
+	expect_exit 0 on "$HOST" ringfence service set data failover=network restarts=0
 	await_protection
-	run "$HOST" 0 keep "${data[@]}" --local --failover all
+	on "$HOST" systemctl kill --kill-whom=main -s USR1 app
+	must 30 "the fault is reported" status_says "$HOST" 'app.service is not running'
+	await_protection
+	expect "the fault has caused a failover" [ "$(print_epoch)" = "$epoch" ]
+	expect_exit 0 on "$HOST" ringfence service set data failover=all
+	await_protection
 	pause_standby
-	on "$HOST" systemctl kill -s KILL app
+	on "$HOST" sh -c 'touch /run/crash; systemctl kill -s KILL app'
 	must 30 "status names the obstacle" status_says "$HOST" "not handed over .*node $OTHER is paused"
 	expect_exit 0 on "$OTHER" ringfence resume
 	runs_on "$OTHER"
+	on "$OTHER" rm /run/crash
 }
 
 # A port that is removed from the bridge keeps its carrier.

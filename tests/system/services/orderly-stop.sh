@@ -142,7 +142,7 @@ lan_cable() {
 # move_busy_filesystem PATTERN: the report of the busy host is late, and must not arrive in the next round.
 move_busy_filesystem() {
 	on_leader 'ringfence move data'
-	expect_output "mount.service was not clean .*$1"
+	expect_output "storage was not clean .*$1"
 	expect_move
 	must 30 "the leader knows of the mount" status_says "$HOST" 'has not stopped the services'
 }
@@ -212,6 +212,7 @@ LAB_MIB=64 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s 
 for n in "$OTHER" "$HOST"; do
 	install_units "$n"
 	expect_exit 0 on "$n" ringfence setup service data --mkfs ext4 --mount /srv/data --address 192.0.2.20/24 --unit db --unit app
+	expect_exit 0 on "$n" ringfence service set data restarts=0
 done
 # A host that has given up the volume does not campaign for a while, unless its daemon has been stopped since.
 [ $# != 0 ] || set -- daemon_stop resignation handover rebalance move_from_standby target_stop loop_device \

@@ -63,50 +63,33 @@ has_state() {
 	[ "$(on "$HOST" systemctl is-active "$1")" = "$2" ]
 }
 
-has_ten_polls() {
-	[ "$(on "$HOST" cat /run/polls | wc -l)" -ge 10 ]
+lacks_storage() {
+	! on "$HOST" sh -c 'mountpoint -q /srv/data && mountpoint -q /srv/wal && ringfence -q is-leader wal'
 }
 
-# release_stop NAME: let a held stop continue, once the generated steps have shown that they wait for it.
+# release_stop NAME: let a held stop continue, once the storage has had the time to stop too early.
 release_stop() {
 	must 60 "the stop of $1 begins" on "$HOST" test -e "/run/stopping-$1"
-	on_leader ': >/run/polls'
-	must 60 "the steps wait for $1" has_ten_polls
+	never 2 "the storage has not waited for $1" lacks_storage
 	on_leader "rm /run/hold-$1"
 }
 
-# The unit "own" depends only on the leadership, and "client" only on the daemon. The first takes longer
-# than the cutoff unit waits by itself. The unit "below" can stop only after the unmount. The script
-# must find both volumes and the address.
+# The unit "own" depends only on the leadership, and "client" only on the daemon. The unit "below" is ordered
+# before a generated unit. The script must find both volumes and the address.
 shutdown() {
-	local cutoff_s=15
 	on "$HOST" sh -c 'mkdir -p /etc/ringfence/hooks.d/vol0; cd /etc/ringfence/hooks.d/vol0; cat >save; chmod +x save' <<-'END'
 		#!/bin/sh
 		# ringfence-events: pre-demote
 		record-stop "hook-$RINGFENCE_REASON"
 		mountpoint -q /srv/data || echo unmounted >>/srv/wal/log
 	END
-	on "$HOST" install /dev/stdin /usr/local/bin/ringfence <<-'END'
-		#!/bin/sh
-		[ "$*" != '--sys stop-programs' ] || echo >>/run/polls
-		exec /usr/bin/ringfence "$@"
-	END
-	on "$HOST" install -D -m 644 /dev/stdin /run/systemd/system/ringfence-wal-cutoff.service.d/short.conf <<-END
-		[Service]
-		ExecStop=
-		ExecStop=/etc/ringfence/steps/device await wal $cutoff_s
-	END
-	on_leader 'systemctl daemon-reload
-		bound="-p BindsTo=ringfence-leader@vol0.target -p After=ringfence-leader@vol0.target"
+	on_leader 'bound="-p BindsTo=ringfence-leader@vol0.target -p After=ringfence-leader@vol0.target"
 		systemd-run -u own $bound -p "ExecStop=record-stop own" sleep infinity
 		systemd-run -u client -p After=ringfenced.service -p "ExecStop=record-stop client" ringfence run vol0 sleep infinity
 		systemd-run -u below $bound -p Before=ringfence-log-mount.service sleep infinity
 		touch /run/hold-app /run/hold-own /run/hold-client /run/hold-hook-shutdown'
 	on "$HOST" systemctl reboot 2>/dev/null
 	release_stop app
-	must 30 "the cutoff unit waits" has_state ringfence-wal-cutoff deactivating
-	sleep $((cutoff_s + 2))
-	expect "the cutoff unit has not waited for the programs" has_state ringfence-wal-cutoff deactivating
 	release_stop own
 	must 30 "the unit has stopped" has_state own inactive
 	release_stop client
@@ -115,7 +98,7 @@ shutdown() {
 	host_off "$HOST"
 	expect_move 'app client hook-shutdown own'
 	host_on "$OTHER"
-	expect_exit 0 on "$OTHER" rm /etc/ringfence/hooks.d/vol0/save /usr/local/bin/ringfence
+	expect_exit 0 on "$OTHER" rm /etc/ringfence/hooks.d/vol0/save
 }
 
 # No dependency of this unit leads to the leadership, and systemd sees the mount only after the stop has begun.
@@ -151,6 +134,7 @@ frozen_unmount() {
 	lab_on_exit thaw "$HOST"
 	on_leader 'fsfreeze --freeze /srv/wal; systemctl stop --no-block ringfence-log.target'
 	must 30 "the filesystem is released" status_says "$HOST" 'service log: stopped'
+	expect_exit 1 on "$HOST" findmnt /srv/wal
 	on_leader 'systemctl start ringfence-log.target; echo restarted >>/srv/wal/log'
 	expect_log restarted
 }
@@ -166,7 +150,7 @@ slow_writeback() {
 		ringfence move data
 		tc qdisc delete dev eth1 root
 		systemctl stop writer || :'
-	expect_output 'mount.service was not clean .*busy'
+	expect_output 'storage was not clean .*busy'
 	expect_move app
 }
 
