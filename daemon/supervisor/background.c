@@ -17,8 +17,8 @@
 #define QUIET_MS 3000
 
 static const char *const worker_names[WORKER_ROLES] = {
-	[WORKER_STORAGE] = "ringfence-mount",  [WORKER_ADDRESSES] = "ringfence-addr",
-	[WORKER_MONITOR] = "ringfence-watch",  [WORKER_CHECK] = "ringfence-check",
+	[WORKER_STORAGE] = "ringfence-mount",  [WORKER_ADDRESSES] = "ringfence-ip",
+	[WORKER_MONITOR] = "ringfence-watch",  [WORKER_CHECK] = "ringfence-ping",
 	[WORKER_REHEARSAL] = "ringfence-test",
 };
 
