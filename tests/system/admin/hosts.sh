@@ -81,7 +81,8 @@ make_host() {
 	[ "$1" != b ] || shell=/bin/tcsh
 	install_ssh $shell
 	# The commands often reload systemd, which is several times faster without these files.
-	rm -rf "$MACHINE"/lib/systemd/system-generators "$MACHINE"/lib/systemd/system/*.timer
+	rm -f "$MACHINE"/lib/systemd/system/*.timer
+	find "$MACHINE/lib/systemd/system-generators" ! -type d ! -name ringfence-generator -delete
 	find "$MACHINE/lib/systemd/system" -maxdepth 1 -name '*.service' ! -name 'ringfence*' ! -name 'dbus*' \
 		! -name 'systemd-journal*' ! -name 'systemd-tmpfiles*' ! -name 'dropbear*' -delete
 	replace_maps
