@@ -18,6 +18,8 @@
 #include "tools/common/control_client.h"
 
 #define POLL_MS 50
+/* A supervisor reports each of its services well within this time. */
+#define UNREPORTED_MS 10000
 
 static const char *reason;
 static uint32_t timeout_ms = 300000;
@@ -46,16 +48,19 @@ static const struct opt stop_opts[] = {
 };
 static const struct opt start_opts[] = {SHARED_OPTS};
 
+struct ordered_service {
+	char name[RF_NAME_BYTES];
+	uint64_t serial, epoch;   /* The request, and the epoch that has recorded it. */
+	char host[RF_HOST_BYTES]; /* The host that has reached the state, or "". */
+	long long reported_ms;    /* When it was last reported, or the volume had no leader. */
+};
+
 struct service_order {
 	enum rf_service_action action;
 	char volume[RF_NAME_BYTES];
 	bool is_for_volume; /* The user has named the volume, and so all of its services. */
 	unsigned count;
-	struct ordered_service {
-		char name[RF_NAME_BYTES];
-		uint64_t serial, epoch;   /* The request, and the epoch that has recorded it. */
-		char host[RF_HOST_BYTES]; /* The host that has reached the state, or "". */
-	} * service;
+	struct ordered_service *service;
 };
 
 static void select_if_named(struct service_order *o, const char *name, const char *service,
@@ -149,6 +154,18 @@ static int record_service_order(struct service_order *o)
 	return rc;
 }
 
+/* The services of a volume can include one that has just been removed. */
+static int report_missing_service(const struct service_order *o,
+				  const struct ordered_service *s,
+				  const struct status_volume *v)
+{
+	return fail(o->is_for_volume ? 0 : RF_EXIT_CONFIG,
+		    "The request is recorded, but the leader %s does not report the service "
+		    "%s. Run "
+		    "`ringfence status` there.",
+		    v->owner_host, s->name);
+}
+
 /* Returns an exit code, or -1 if the service has not reached its state yet. */
 static int judge_ordered_service(const struct service_order *o, struct ordered_service *wanted,
 				 const struct control_status *s)
@@ -157,9 +174,16 @@ static int judge_ordered_service(const struct service_order *o, struct ordered_s
 	const struct status_volume *v = control_find_volume(s, o->volume);
 	const bool stops = rf_action_is_stop(o->action);
 
+	if (!wanted->reported_ms || !v || !v->has_leader || (row && *row->host))
+		wanted->reported_ms = rf_boot_ms();
+	if (!v || !v->has_leader)
+		return -1;
+	if (!row || !*row->host)
+		return rf_boot_ms() - wanted->reported_ms < UNREPORTED_MS
+			       ? -1
+			       : report_missing_service(o, wanted, v);
 	/* A later leader has no serial, but has loaded the request. */
-	if (!row || !v || !v->has_leader ||
-	    (v->epoch == wanted->epoch && row->serial < wanted->serial))
+	if (v->epoch == wanted->epoch && row->serial < wanted->serial)
 		return -1;
 	if (row->state == (stops ? RF_RUN_STOPPED : RF_RUN_RUNNING)) {
 		snprintf(wanted->host, sizeof(wanted->host), "%s", row->host);
@@ -204,7 +228,9 @@ static int await_ordered_service(const struct service_order *o, struct ordered_s
 static void print_ordered_service(const struct service_order *o,
 				  const struct ordered_service *s)
 {
-	if (!*s->host)
+	if (!returns_early && !*s->host)
+		return;
+	if (returns_early)
 		printf("The request to %s %s is recorded. Run `ringfence status` to follow "
 		       "it.\n",
 		       tool.command, s->name);
