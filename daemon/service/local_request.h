@@ -23,7 +23,7 @@
 /* Exists while the storage and the addresses are in place, so that the units may start. */
 #define RF_SERVICE_READY_FILE "ready"
 /*
- * Tells the orderly stop what belongs to the service. The first line names the volume. Each
+ * Lists the parts of the service for the orderly stop. The first line names the volume. Each
  * other line holds a unit of the service, a mount point, or a space and a generated unit.
  */
 #define RF_SERVICE_UNITS_FILE "units"

@@ -49,6 +49,8 @@ static int read_property(sd_bus_message *m, const char *name, struct unit_proper
 
 	if (find_unit_time(t, name))
 		return sd_bus_message_read(m, "v", "t", find_unit_time(t, name));
+	if (!strcmp(name, "MainPID"))
+		return sd_bus_message_read(m, "v", "u", &p->pid);
 	if (!strcmp(name, "Job"))
 		return sd_bus_message_read(m, "v", "(uo)", &p->job, NULL);
 	if (!strcmp(name, "ConditionResult")) {

@@ -11,6 +11,7 @@
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/process.h"
 #include "fronts.h"
+#include "ringfence/error.h"
 
 /* systemd restarts a supervisor well within this time. */
 #define CONNECT_MS 15000
@@ -56,7 +57,7 @@ static void send_request(enum rf_local_verb verb, enum rf_service_level level, c
 				reply->text, sizeof(reply->text),
 				"Failed to connect to the supervisor: %s. Run `systemctl start "
 				"ringfence-supervisor`.",
-				strerror(-fd));
+				rf_error_text(-fd));
 			return;
 		}
 	}
@@ -69,7 +70,7 @@ static int change_wanted_state(enum rf_local_verb verb, char *name)
 			      "systemctl stop", "--",   name,        NULL};
 
 	rf_exec("ringfence", verb == RF_LOCAL_UP ? start : stop);
-	fprintf(stderr, "Failed to run ringfence: %m\n");
+	fprintf(stderr, "Failed to run ringfence: %s.\n", rf_error_text(errno));
 	return RF_EXIT_UNREACHABLE;
 }
 

@@ -17,6 +17,7 @@
 #include "requests.h"
 #include "service.h"
 #include "volume.h"
+#include "ringfence/error.h"
 
 #define LOCK_FILE RF_SERVICES_RUN_DIR "/.lock"
 
@@ -120,7 +121,7 @@ int main(int argc, char **argv)
 		journal(SD_ERR,
 			"Failed to lock " LOCK_FILE
 			": %s. Only one supervisor can run, as root.",
-			strerror(-rc));
+			rf_error_text(-rc));
 		return EXIT_FAILURE;
 	}
 	rc = create_loop();
@@ -129,6 +130,6 @@ int main(int argc, char **argv)
 		rc = run_loop();
 	}
 	if (rc)
-		journal(SD_ERR, "The event loop has failed: %s.", strerror(-rc));
+		journal(SD_ERR, "The event loop has failed: %s.", rf_error_text(-rc));
 	return rc ? EXIT_FAILURE : 0;
 }

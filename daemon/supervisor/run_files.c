@@ -12,6 +12,7 @@
 
 #include "daemon/service/attachments.h"
 #include "run_files.h"
+#include "ringfence/error.h"
 
 #define STATE_FILE "state"
 
@@ -23,7 +24,7 @@ static char *format_run_path(char path[PATH_MAX], const char *service, const cha
 
 #define run_path(service, file) format_run_path((char[PATH_MAX]){0}, service, file)
 
-/* Another version of the program observes the service anew, and forgets only its failures. */
+/* Another version of the program observes the service again, and forgets only its failures. */
 struct saved_service *run_files_map(const struct rf_service *definition)
 {
 	const char *path = run_path(definition->name, STATE_FILE);
@@ -37,8 +38,8 @@ struct saved_service *run_files_map(const struct rf_service *definition)
 		saved = mmap(NULL, sizeof(*saved), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	if (saved == MAP_FAILED) {
 		journal(SD_ERR,
-			"%s: Failed to create the file: %m. Check that /run has free space.",
-			path);
+			"%s: Failed to create the file: %s. Check that /run has free space.",
+			path, rf_error_text(errno));
 		exit(EXIT_FAILURE);
 	}
 	close(fd);
@@ -75,7 +76,8 @@ bool run_files_set_ready(const struct service *s, bool is_ready)
 	if (is_ready ? !mknod(path, S_IFREG | 0644, 0) || errno == EEXIST
 		     : !unlink(path) || errno == ENOENT)
 		return true;
-	journal(SD_ERR, "%s: Failed to %s the file: %m", path, is_ready ? "create" : "delete");
+	journal(SD_ERR, "%s: Failed to %s the file: %s", path, is_ready ? "create" : "delete",
+		rf_error_text(errno));
 	return false;
 }
 
@@ -108,5 +110,5 @@ void run_files_list_units(const struct service *s)
 		fprintf(f, " %s\n", s->volume->device_unit->name);
 	}
 	if (!f || fclose(f) || rename(draft, path))
-		journal(SD_ERR, "%s: Failed to write the file: %m", path);
+		journal(SD_ERR, "%s: Failed to write the file: %s", path, rf_error_text(errno));
 }

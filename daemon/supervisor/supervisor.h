@@ -82,7 +82,7 @@ struct saved_service {
 	struct rf_service definition; /* The definition in force. */
 	uint64_t devices_epoch;
 	uint32_t takeover_ms;    /* The value with which the addresses were last started. */
-	bool has_stopped_target; /* Somebody has stopped ringfence-leader@.target. */
+	bool has_stopped_target; /* The administrator has stopped ringfence-leader@.target. */
 	bool has_started_target; /* ringfence-NAME.target was started since `ready` appeared. */
 };
 

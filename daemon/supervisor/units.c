@@ -118,6 +118,7 @@ void units_examine(struct service *s, struct unit_summary *sum)
 		if (w->state.now.activity > UNIT_FAILED || w->state.own_job || w->state.calls) {
 			sum->has_running = true;
 			sum->name = s->m->is_ready ? sum->name : w->name;
+			sum->pid = w->state.now.pid;
 		}
 		if (get_role(s, i) == MEMBER_MAIN)
 			examine_main_unit(s, i, sum);

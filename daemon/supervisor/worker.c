@@ -11,6 +11,7 @@
 
 #include "daemon/lib/sys/process.h"
 #include "worker.h"
+#include "ringfence/error.h"
 
 /* The process exits when the supervisor does, but not in the middle of a task. */
 __attribute__((noreturn)) static void serve_tasks(const struct task_context *context)
@@ -106,7 +107,7 @@ void worker_submit(struct worker *w, const char *name, const struct task_context
 	    send(sd_event_source_get_io_fd(w->source), request, sizeof(*request),
 		 MSG_DONTWAIT | MSG_NOSIGNAL) >= 0)
 		return;
-	fail_task(w, strerror(errno));
+	fail_task(w, rf_error_text(errno));
 	end_worker_process(w);
 }
 

@@ -65,7 +65,10 @@ enum rf_part_state rf_devices_observe(const char *volume, char text[RF_STEP_TEXT
 /* Needs the devices. Its children, such as e2fsck, may run for a long time. */
 enum rf_step_result rf_filesystems_start(const struct rf_service *s,
 					 char text[RF_STEP_TEXT_BYTES]);
-/* Thaws and unmounts the filesystems, and kills the processes that keep them busy. */
+/*
+ * Thaws and unmounts the filesystems, and kills the processes that keep them busy. `text` names
+ * those processes after the word SIGKILL, also with RF_STEP_OK.
+ */
 enum rf_step_result rf_filesystems_stop(const char *volume, const char *service,
 					char text[RF_STEP_TEXT_BYTES]);
 /* Takes at most half a second. A service without a mount or a volume group is WORKING. */

@@ -133,9 +133,9 @@ static enum rf_step_result unmount_leaf(struct libmnt_fs *fs, char *text)
 		fprintf(stderr, "%s is busy. Sending SIGKILL to%s\n", path, names);
 		rc = unmount_path(path);
 	}
-	if (rc == -EBUSY && *names)
-		return step_report(text, RF_STEP_BUSY, "%s is busy. Sending SIGKILL to%s", path,
-				   names);
+	if (*names && (!rc || rc == -EBUSY))
+		return step_report(text, rc ? RF_STEP_BUSY : RF_STEP_OK,
+				   "%s is busy. Sending SIGKILL to%s", path, names);
 	if (rc == -EBUSY)
 		return step_report(
 			text, RF_STEP_BUSY,

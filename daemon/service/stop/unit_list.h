@@ -9,7 +9,7 @@
 enum rf_unit_kind {
 	RF_UNIT_PROGRAM,
 	RF_UNIT_STORAGE, /* The unit is a mount or a swap area. */
-	RF_UNIT_OTHER,   /* The unit is a target, or only stands for a part of a service. */
+	RF_UNIT_OTHER,   /* The unit is a target, or only represents a part of a service. */
 };
 
 struct rf_bound_unit {

@@ -40,6 +40,28 @@ static const struct part *find_stopping_part(const struct machine *m,
 	return NULL;
 }
 
+static void describe_stopping_unit(struct machine *m, const struct machine_input *in,
+				   enum rf_run_state state, bool is_late)
+{
+	char process[32] = "";
+
+	if (in->units.pid)
+		snprintf(process, sizeof(process), " (process %u)", in->units.pid);
+	set_unit(m, in->units.name);
+	set_state(m, state, is_late ? RF_PROBLEM_STOP : RF_PROBLEM_NONE, "%s%s %s.", m->unit,
+		  process, is_late ? "has not exited after SIGKILL" : "has not stopped yet");
+}
+
+/* The daemon bounds this stop. */
+static void describe_orderly_stop(struct machine *m, const struct machine_input *in)
+{
+	if (in->units.has_running)
+		describe_stopping_unit(m, in, RF_RUN_STOPPING, false);
+	else
+		set_state(m, RF_RUN_STOPPING, RF_PROBLEM_NONE, "%s",
+			  m->filesystems.stop_ms ? m->filesystems.text : "");
+}
+
 /* Returns false if nothing is stopping. A stop beyond its bound gets a problem. */
 static bool describe_stop(struct machine *m, const struct machine_input *in,
 			  enum rf_run_state state)
@@ -53,10 +75,7 @@ static bool describe_stop(struct machine *m, const struct machine_input *in,
 				    : (part->stop_ms ?: in->now_ms) + PART_STOP_MS;
 	is_late = in->now_ms >= m->deadline_ms;
 	if (m->stop_ms) {
-		set_unit(m, in->units.name);
-		set_state(m, state, is_late ? RF_PROBLEM_STOP : RF_PROBLEM_NONE,
-			  is_late ? "%s has not exited after SIGKILL." : "%s is stopping.",
-			  m->unit);
+		describe_stopping_unit(m, in, state, is_late);
 	} else {
 		set_state(m, state, is_late ? RF_PROBLEM_STOP : RF_PROBLEM_NONE, "%s",
 			  part->stops > 1 || part->state == PART_DIRTY ? part->text
@@ -187,10 +206,10 @@ void machine_describe(struct machine *m, const struct machine_input *in)
 		if (!describe_stop(m, in, RF_RUN_STOPPING))
 			set_state(m, RF_RUN_STANDBY, RF_PROBLEM_NONE, "%s", "");
 	} else if (!is_leader) {
-		set_state(m, RF_RUN_STOPPING, RF_PROBLEM_NONE, "%s", "");
+		describe_orderly_stop(m, in);
 	} else if (in->has_old_devices) {
 		describe_leftovers(m, in, previous);
-	} else if (!m->has_wanted && !m->has_override) {
+	} else if (!m->has_wanted && !m->has_override && !in->is_held) {
 		set_state(m, RF_RUN_STARTING, RF_PROBLEM_NONE, "%s", "");
 	} else if (machine_get_goal(m) == RF_LEVEL_SERVICE && !in->is_held && !in->is_removed) {
 		describe_wanted_service(m, in);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Implements the states of a part. See part.h. */
 #include <stdio.h>
+#include <string.h>
 
 #include "part.h"
 
@@ -54,7 +55,8 @@ static void finish_part_stop(struct part *p, enum rf_step_result result, long lo
 
 bool part_finish(struct part *p, enum rf_step_result result, const char *text, long long now_ms)
 {
-	if (result != RF_STEP_OK || p->state == PART_STOPPING)
+	/* A completed stop keeps only the warning that it has killed a process. */
+	if (result != RF_STEP_OK || (p->state == PART_STOPPING && !strstr(p->text, "SIGKILL")))
 		snprintf(p->text, sizeof(p->text), "%s", text);
 	if (p->state == PART_STOPPING) {
 		finish_part_stop(p, result, now_ms);

@@ -26,7 +26,7 @@ enum unit_event {
 	UNIT_SKIPPED, /* A start by the supervisor has found a condition unmet. */
 	UNIT_EXITED,  /* The unit has left the active state without a request. */
 	UNIT_STOP_REQUESTED,
-	UNIT_START_REPEATED, /* Somebody has started the unit although it was active. */
+	UNIT_START_REPEATED, /* Another program has started the unit although it was active. */
 };
 
 /* Holds the properties that a signal carries. */
@@ -36,6 +36,7 @@ struct unit_properties {
 	bool has_ended_itself; /* The timestamps show a failed start, or an unrequested exit. */
 	bool is_condition_met;
 	uint32_t job;    /* The ID of the pending job; 0 = none. */
+	uint32_t pid;    /* The main process; 0 = none. */
 	char result[32]; /* Is "" for a type of unit without a result. */
 };
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "stamps.h"
+#include "ringfence/error.h"
 
 #define STAMP_DIRECTORY "/var/lib/systemd/timers"
 #define ATTRIBUTE_PREFIX "trusted.ringfence."
@@ -53,8 +54,8 @@ static void record_stamp(const struct stamp *stamp, int filesystem, long long se
 	    (fsetxattr(filesystem, stamp->attribute, text, (size_t)bytes, 0) ||
 	     fsync(filesystem)) &&
 	    errno != EROFS)
-		fprintf(stderr, "Failed to set %s: %m. The job may run again after a move.\n",
-			stamp->attribute);
+		fprintf(stderr, "Failed to set %s: %s. The job may run again after a move.\n",
+			stamp->attribute, rf_error_text(errno));
 }
 
 void stamps_load(const struct task_context *c, uint64_t members)
@@ -74,8 +75,8 @@ void stamps_load(const struct task_context *c, uint64_t members)
 		record_stamp(&stamp, filesystem, times[0].tv_sec);
 		fd = open(stamp.path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
 		if (fd < 0 || futimens(fd, times))
-			fprintf(stderr, "Failed to update %s: %m. The job may run early.\n",
-				stamp.path);
+			fprintf(stderr, "Failed to update %s: %s. The job may run early.\n",
+				stamp.path, rf_error_text(errno));
 		if (fd >= 0)
 			close(fd);
 	}

@@ -28,12 +28,12 @@ hung_stop() {
 		unshare --mount sh -c 'systemd-notify --ready; exec sleep infinity'
 	on "$old" kill -STOP "$pid"
 	must 30 "a handover begins" on "$old" ringfence handover "$LAB_VOLUME" --timeout 0
-	must 30 "status names the database" status_says "$old" "stopping: $DB_UNIT: "
+	must 30 "status names the database" status_says "$old" "stopping: $DB_UNIT: .*process $pid"
 	expect_exit 0 on "$OTHER" ringfence fence "$old" --wait
 	db_commits_on "$OTHER"
 	no_address "$old"
 	expect_exit 0 on "$old" systemctl restart ringfenced
-	must 5 "status names the database" status_says "$old" "stopping: $DB_UNIT: "
+	must 5 "status names the database" status_says "$old" "stopping: $DB_UNIT: .*process $pid"
 	# A start that replaces the stop job must not end the stop.
 	on "$old" systemctl start --no-block "$DB_UNIT"
 	on "$old" kill -CONT "$pid"

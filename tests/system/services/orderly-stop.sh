@@ -167,6 +167,14 @@ mount_namespace() {
 	expect_exit 0 on "$OTHER" systemctl stop copy
 }
 
+# No dependency shows that this process uses the filesystem.
+killed_user() {
+	start_holder sitter env -C /srv/data
+	on_leader 'ringfence move data'
+	expect_output 'storage was not clean .*SIGKILL'
+	expect_move
+}
+
 # No dependency of this unit names the filesystem of the service.
 bind_mount_user() {
 	on_leader 'systemctl stop front; systemd-mount --type none --options bind /srv/data /srv/bound'
@@ -216,7 +224,7 @@ for n in "$OTHER" "$HOST"; do
 done
 # A host that has given up the volume does not campaign for a while, unless its daemon has been stopped since.
 [ $# != 0 ] || set -- daemon_stop resignation handover rebalance move_from_standby target_stop loop_device \
-	mount_namespace bind_mount_user own_stop_timeout daemon_restart resignation_in_unit failed_unit lan_cable fence_request
+	mount_namespace killed_user bind_mount_user own_stop_timeout daemon_restart resignation_in_unit failed_unit lan_cable fence_request
 for step; do
 	begin_round
 	$step

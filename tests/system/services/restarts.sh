@@ -59,7 +59,7 @@ hidden_exits() {
 
 stop_application() {
 	on_leader 'systemctl stop app'
-	must 30 "the status names the stop" service_is '.problem == "halted" and .service_state == "down"'
+	must 30 "the status names the stop" service_is '.problem == "unit-stopped" and .service_state == "down"'
 }
 
 stop_by_hand() {
