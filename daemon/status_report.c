@@ -139,12 +139,12 @@ static void send_service(struct rf_value_writer *w, const struct volume_state *m
 				     .wanted = v->wanted,
 				     .serial = v->serial,
 				     .since_unix_ns = v->since_unix_ns,
-				     .host = leader.host,
 				     .user = v->user,
 				     .text = v->text};
 
 	if (v->node && v->node == m->leader)
 		rf_core_peer(rf_node_core(m->area_state->node), v->node, &leader);
+	f.host = leader.host;
 	rf_get_service_verdict(&f.verdict, m, s);
 	rf_status_send_service(w, &f);
 }
