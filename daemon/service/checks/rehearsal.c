@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "daemon/lib/format/utf8.h"
@@ -54,7 +55,13 @@ static uint64_t digest_test_inputs(const struct rf_rehearsal *r, const struct rf
 				   const struct rf_profiles *profiles)
 {
 	uint64_t digest = rf_service_digest(s);
+	struct stat generated;
 
+	/* A package that is installed or removed reloads systemd, which renews this directory.
+	 */
+	if (!stat("/run/systemd/generator", &generated))
+		digest += (uint64_t)generated.st_ctim.tv_sec * 1000000000 +
+			  (uint64_t)generated.st_ctim.tv_nsec;
 	for (unsigned i = 0; i < r->files; i++)
 		digest = 31 * digest + r->file[i].digest;
 	for (const struct rf_server_profile *p = profiles->profile;

@@ -54,8 +54,8 @@ tour() {
 	restarts_after STOP
 
 	expect_exit 0 on "$OTHER" sh -ec "$1"
-	# The test of a configuration that has not changed is repeated only after minutes.
-	expect_exit 0 on "$OTHER" systemctl restart ringfence-supervisor
+	# Without a changed file or a reload, the test is repeated only after minutes.
+	expect_exit 0 on "$OTHER" systemctl daemon-reload
 	must 60 "the standby names its defect" status_says "$OTHER" "$3"
 	must 60 "the leader reports the standby" status_says "$HOST" "NOT protected"
 	expect_exit 0 on "$OTHER" sh -ec "$2"
@@ -91,7 +91,7 @@ container() {
 	on_leader 'mkdir /srv/web; echo hello >/srv/web/index.html'
 	EXAMPLE_EDIT=$SHARED_KERNEL example "$HOST" podman
 	expect_output 'profile podman'
-	tour 'podman rmi localhost/busybox' "$import" 'image of the container web is missing'
+	tour 'podman rmi -f localhost/busybox' "$import" 'image of the container web is missing'
 }
 
 # ---- a guest ----

@@ -185,7 +185,7 @@ if [ "$app" = mariadb ]; then
 fi
 if [ "$app" = postgresql ]; then
 	expect_exit 0 on "$OTHER" sh -c 'chmod -x /usr/lib/postgresql/*/bin/postgres; systemctl daemon-reload'
-	must 30 "the standby reports the removed server" status_says "$OTHER" 'no longer pulls in postgresql@'
+	must 30 "the standby reports the removed server" status_says "$OTHER" 'no longer pulls in postgresql@|test of postgresql fails'
 	expect_exit 0 on "$OTHER" sh -c 'chmod +x /usr/lib/postgresql/*/bin/postgres; systemctl daemon-reload'
 	has_idle_standby
 fi
