@@ -140,8 +140,8 @@ guest() {
 		install_unit $n libvirt-unit
 	done
 	on_leader 'mkdir /srv/guest; cp /mnt/lab/guest.* /srv/guest/'
-	# This guest ignores the power button, so each stop waits for the whole timeout.
-	EXAMPLE_EDIT="s/2min/3s/; $SHARED_KERNEL" example "$HOST" libvirt
+	# This guest ignores the power button, so each stop waits for the whole timeout. libvirt kills a hung QEMU after 10 s.
+	EXAMPLE_EDIT="s/2min/20s/; $SHARED_KERNEL" example "$HOST" libvirt
 	expect_output 'profile libvirt'
 	tour 'echo typo >>/etc/libvirt/qemu.conf; systemctl stop libvirtd' \
 		"sed -i '\$d' /etc/libvirt/qemu.conf; systemctl reset-failed; systemctl restart libvirtd.socket libvirtd" \
