@@ -11,6 +11,7 @@
 #include <sysexits.h>
 
 #include "daemon/service/systemd/generate.h"
+#include "ringfence/error.h"
 
 int main(int argc, char **argv)
 {
@@ -25,7 +26,8 @@ int main(int argc, char **argv)
 		return EX_USAGE;
 	}
 	if (!realpath("/proc/self/exe", self)) {
-		perror("ringfence-generator: /proc/self/exe");
+		fprintf(stderr, "ringfence-generator: /proc/self/exe: %s\n",
+			rf_error_text(errno));
 		return EX_OSERR;
 	}
 	snprintf(supervisor, sizeof(supervisor), "%s/ringfence-supervisor", dirname(self));

@@ -12,6 +12,7 @@
 #include "daemon/lib/sys/file_permissions.h"
 #include "definition_keys.h"
 #include "text_file.h"
+#include "ringfence/error.h"
 
 #define SUFFIX ".conf"
 #define path_of(directory, name) \
@@ -92,7 +93,8 @@ static int add_names(struct rf_service_list *list, const char *directory, char *
 
 	if (n < 0 && errno != ENOENT)
 		return rf_errmsg(error, RF_SERVICE_ERROR_BYTES, -errno,
-				 "%.400s: Failed to read the directory: %m.", path);
+				 "%.400s: Failed to read the directory: %s.", path,
+				 rf_error_text(errno));
 	for (int i = 0; i < n; i++) {
 		char *name = names[i]->d_name, *suffix = strrchr(name, '.');
 		struct rf_service_entry e = {0};

@@ -7,10 +7,11 @@
 #include "daemon/lib/sys/directory.h"
 #include "daemon/lib/sys/errmsg.h"
 #include "text_file.h"
+#include "ringfence/error.h"
 
 #define fail_errno(verb, path)                                                              \
-	rf_errmsg(error, RF_SERVICE_ERROR_BYTES, -errno, "%.400s: Failed to " verb ": %m.", \
-		  path)
+	rf_errmsg(error, RF_SERVICE_ERROR_BYTES, -errno, "%.400s: Failed to " verb ": %s.", \
+		  path, rf_error_text(errno))
 
 const char *rf_service_root = "";
 

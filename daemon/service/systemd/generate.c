@@ -15,6 +15,7 @@
 
 #include "daemon/lib/sys/errmsg.h"
 #include "generate.h"
+#include "ringfence/error.h"
 
 /*
  * Nothing starts this target. A link in its directory makes a unit "enabled-runtime" without
@@ -33,7 +34,8 @@ struct generator {
 static void record_failure(struct generator *g)
 {
 	g->rc = rf_errmsg(g->error, RF_SERVICE_ERROR_BYTES, -errno,
-			  "%.400s: Failed to write the file: %m.", g->path);
+			  "%.400s: Failed to write the file: %s.", g->path,
+			  rf_error_text(errno));
 }
 
 /* Sets g->path, and creates the directory of that file. */

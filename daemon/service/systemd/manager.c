@@ -9,6 +9,7 @@
 #include "daemon/service/text_file.h"
 #include "guards.h"
 #include "manager.h"
+#include "ringfence/error.h"
 
 /* A reload runs all generators, which systemd allows 90 s. */
 #define CALL_TIMEOUT_MS 120000u
@@ -31,7 +32,8 @@ int rf_manager_open(struct rf_manager *m, char *error)
 		       O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (m->lock < 0 || flock(m->lock, LOCK_EX))
 		return rf_errmsg(error, RF_SERVICE_ERROR_BYTES, -errno,
-				 "%.400s: Failed to lock the file: %m.", path);
+				 "%.400s: Failed to lock the file: %s.", path,
+				 rf_error_text(errno));
 	/* See sd_booted(3). */
 	return access(rf_service_path(path, "/run/systemd/system"), F_OK)
 		       ? 0
@@ -44,10 +46,9 @@ int rf_manager_reload(struct rf_manager *m, char *error)
 	int rc = m->bus ? rf_bus_call_manager(m->bus, "Reload", NULL, "") : 0;
 
 	if (rc < 0) {
-		errno = -rc;
-		return rf_errmsg(
-			error, RF_SERVICE_ERROR_BYTES, -EIO,
-			"Failed to reload systemd: %m. Run `systemctl daemon-reload`.");
+		return rf_errmsg(error, RF_SERVICE_ERROR_BYTES, -EIO,
+				 "Failed to reload systemd: %s. Run `systemctl daemon-reload`.",
+				 rf_error_text(-rc));
 	}
 	unlink(rf_service_path(path, RF_GUARDS_CHANGED));
 	return 0;

@@ -88,7 +88,7 @@ on_leader "systemctl daemon-reload; umount $units/ringfence-app-address.service
 await_conversion "$HOST"
 must 60 "the service is protected" status_says "$OTHER" '^app runs on .* Protected'
 expect "the services were disturbed: $before before, $(facts) now" [ "$(facts)" = "$before" ]
-expect_exit 0 on_client ping -c 1 -W 5 192.0.2.20
+expect_exit 0 on_client arping -c 1 -w 5 -I br0 192.0.2.20
 expect_exit 0 on "$HOST" grep -x Nice=1 /var/lib/ringfence/edited$units/app.service.d/ringfence-app.conf
 printf '%s\n' '[service app]' "volume = $LAB_VOLUME" 'mount = /srv/app' 'mount-options = noatime' 'address = 192.0.2.20/24' \
 	'unit = app.service' 'job = dump.timer' 'stop-timeout = 20 s' 'failover = unit' >"$LAB/expected"

@@ -91,7 +91,7 @@ expect "the JSON is wrong" json_true '.restarts == "2" and .check_port == null a
 
 invocation=$(worker)
 expect_exit 0 on "$OTHER" sh -ec "$(page_example change)"
-must 10 "the new address answers" on_client ping -c 1 -W 1 192.0.2.21
+must 10 "the new address answers" on_client arping -c 1 -w 1 -I br0 192.0.2.21
 expect_exit 0 on "$HOST" env EDITOR='sed -i s/restarts.=.5/restarts=4/' ringfence service edit web
 expect_same_files
 expect_exit 0 on "$OTHER" ringfence service show web
@@ -159,13 +159,13 @@ await_protection
 
 # ---- no unit starts on local data without the generator and the definition ----
 
-expect_exit 0 on "$OTHER" sh -ec "mkdir /root/away
-	mv /usr/libexec/ringfence/ringfence-generator $file /root/away; rm /var/lib/ringfence/services/web.conf"
+expect_exit 0 on "$OTHER" sh -ec "mkdir /var/away
+	mv /usr/libexec/ringfence/ringfence-generator $file /var/away; rm /var/lib/ringfence/services/web.conf"
 reboot_standby
 expect "a unit has started at boot" on "$OTHER" test ! -e /srv/web/index.html
 on "$OTHER" systemctl start web web-worker 2>/dev/null
 expect "a unit has written local data" on "$OTHER" test ! -e /srv/web/index.html
-expect_exit 0 on "$OTHER" mv /root/away/ringfence-generator /usr/libexec/ringfence/
+expect_exit 0 on "$OTHER" mv /var/away/ringfence-generator /usr/libexec/ringfence/
 expect_exit 0 on "$HOST" ringfence service apply $file
 await_protection
 
