@@ -62,6 +62,18 @@ static bool is_limit_reached(const struct rf_core *c, const struct volume *v)
 	return RF_RULE(RATE_LIMIT, c->admin.handover_limit && n >= c->admin.handover_limit);
 }
 
+/*
+ * Return true if a failed start would undo a requested handover. The next leadership follows an
+ * impairment, so this exception to the limit cannot repeat itself.
+ */
+static bool is_failed_move(const struct volume *v, enum rf_impairment_kind kind)
+{
+	for (uint32_t i = 0; i < RF_PAST_HANDOVERS; i++)
+		if (v->policy.handover[i].epoch == v->leadership.history.prev_epoch)
+			return false;
+	return kind == RF_IMPAIRED_START && v->leadership.history.cause == RF_CAUSE_HANDOVER;
+}
+
 /* Return why `node` last gave up the volume within the past hour, or RF_CAUSE_NONE. */
 static uint32_t get_recent_cause(const struct rf_core *c, const struct volume *v, uint32_t node)
 {
@@ -198,7 +210,7 @@ static enum rf_policy_verdict evaluate_impairment(const struct rf_core *c,
 	 * A health check can be wrong, or can fail wherever the service runs. The other faults
 	 * are certain outages that the peer would end, so the limit only delays their handover.
 	 */
-	if (is_limit_reached(c, v) &&
+	if (is_limit_reached(c, v) && !is_failed_move(v, kind) &&
 	    (is_check || c->now < i.since_ns + i.confirm_ns + c->lease_ns))
 		return RF_POLICY_LIMIT;
 	if (!rf_claim_is_readable(c, v))
