@@ -13,6 +13,7 @@
 #include "daemon/io/sd_notify.h"
 #include "daemon/faults/faults.h"
 #include "daemon/lib/sys/text.h"
+#include "daemon/lib/status/terms.h"
 #include "daemon/node/daemon.h"
 #include "health.h"
 
@@ -50,7 +51,7 @@ static void append_follower_status(char *text, const struct daemon *d, uint32_t 
 	else if (v->role == RF_ROLE_STOPPED)
 		rf_append(text, STATUS_BYTES, "stopped");
 	else if (v->role > RF_ROLE_FOLLOWER)
-		rf_append(text, STATUS_BYTES, "%s", rf_role_name(v->role));
+		rf_append(text, STATUS_BYTES, "%s", rf_term("role", rf_role_name(v->role)));
 	else if (v->has_leader)
 		rf_append(text, STATUS_BYTES, "node %u leads, epoch %" PRIu64, v->owner,
 			  v->epoch);

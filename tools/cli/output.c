@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/format/utf8.h"
+#include "daemon/lib/status/terms.h"
 #include "output.h"
 #include "tools/common/tool.h"
 
@@ -334,6 +335,15 @@ const char *out_value(struct json_object *v, enum out_style style, char *buf, si
 	return json_object_get_string(v);
 }
 
+static const char *format_cell(struct json_object *row, const struct out_col *col,
+			       char buf[VALUE_BYTES])
+{
+	const char *text =
+		out_value(json_object_object_get(row, col->key), col->style, buf, VALUE_BYTES);
+
+	return col->style == OUT_PLAIN ? rf_get_term(col->key, text, buf, VALUE_BYTES) : text;
+}
+
 static void fill_table_line(struct libscols_line *line, struct json_object *row,
 			    const struct out_col *cols, size_t n)
 {
@@ -341,9 +351,7 @@ static void fill_table_line(struct libscols_line *line, struct json_object *row,
 	size_t i;
 
 	for (i = 0; i < n; i++)
-		scols_line_set_data(line, i,
-				    out_value(json_object_object_get(row, cols[i].key),
-					      cols[i].style, buf, sizeof(buf)));
+		scols_line_set_data(line, i, format_cell(row, &cols[i], buf));
 }
 
 void out_table(struct json_object *array, const struct out_col *cols, size_t n)
@@ -378,9 +386,7 @@ void out_pairs(struct json_object *o, const struct out_col *cols, size_t n)
 		if (strlen(cols[i].title) > width)
 			width = strlen(cols[i].title);
 	for (i = 0; i < n; i++)
-		printf("%-*s  %s\n", (int)width, cols[i].title,
-		       out_value(json_object_object_get(o, cols[i].key), cols[i].style, buf,
-				 sizeof(buf)));
+		printf("%-*s  %s\n", (int)width, cols[i].title, format_cell(o, &cols[i], buf));
 }
 
 bool out_use_color(void)

@@ -10,6 +10,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "daemon/lib/status/terms.h"
 #include "daemon/lib/format/utf8.h"
 #include "daemon/lib/format/names.h"
 #include "tools/cli/output.h"
@@ -135,7 +136,8 @@ static void print_leader_changes(const struct timeline *t, unsigned width)
 
 		timeline_format_duration(duration, history_change_us(h));
 		printf("%6" PRIu64 " %4u %-9s %-15s %9s  ", h->epoch, h->owner,
-		       rf_cause_name(h->cause), n ? history_end_reason(t->history, n - 1) : "-",
+		       rf_cause_name(h->cause),
+		       n ? rf_term("ended", history_end_reason(t->history, n - 1)) : "-",
 		       duration);
 		print_phase_bar(t, h, width > 60 ? width - 32 : 28);
 	}
@@ -155,7 +157,7 @@ static void print_volume_timeline(const struct timeline *t)
 	}
 	printf("%s: epoch %" PRIu64 ", %s%s\n", p->name, p->entry[p->count - 1].epoch,
 	       history_is_leading(p, p->count - 1) ? "" : "ended: ",
-	       history_end_reason(p, p->count - 1));
+	       rf_term("ended", history_end_reason(p, p->count - 1)));
 	for (i = 0; i < t->lanes; i++)
 		print_lane(t, t->lane[i], width);
 	print_lane(t, 0, width);

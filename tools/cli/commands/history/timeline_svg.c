@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/status/terms.h"
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/format/utf8.h"
 #include "timeline.h"
@@ -308,14 +309,15 @@ static void draw_leader_change(struct svg_page *p, const struct timeline *t, uns
 	draw_text(p, 142, p->y + 19.5, "name", "start", label);
 	if (h->cause == RF_CAUSE_SILENCE && n)
 		snprintf(label, sizeof(label), "old leader silent: %s",
-			 history_end_reason(t->history, n - 1));
+			 rf_term("ended", history_end_reason(t->history, n - 1)));
 	else
 		snprintf(label, sizeof(label), "%s", rf_cause_name(h->cause));
 	draw_text(p, 270, p->y + 19.5, "soft", "start", label);
 	draw_phases(p, t, h);
 	if (h->excluded_by)
 		draw_text(p, PAGE_WIDTH - MARGIN_RIGHT, p->y + 19.5, "soft", "end",
-			  format_exclusion_methods(methods, h->excluded_by));
+			  rf_term("excluded_by",
+				  format_exclusion_methods(methods, h->excluded_by)));
 	p->y += ROW_HEIGHT;
 }
 

@@ -16,6 +16,7 @@
 #include "tools/cli/lib/hosts/hosts.h"
 #include "daemon/lib/format/last_run.h"
 #include "daemon/lib/status/fault_table.h"
+#include "daemon/lib/status/terms.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/status/status_json.h"
 #include "tools/common/tool.h"
@@ -177,11 +178,13 @@ static void print_paused_note(const struct status_daemon *d)
 static void print_fence_notes(const struct status_volume *v)
 {
 	bool fails = !strcmp(v->trouble_cause, rf_fault_types[RF_FAULT_FENCE].cause);
+	char text[2 * sizeof(v->weakest)];
 
 	if (control_volume_has_fault(v))
 		printf("%s: %s: %s\n", v->name, v->trouble_cause, v->trouble);
 	if (v->weakest[0] && !fails)
-		printf("%s: %s\n", v->name, v->weakest);
+		printf("%s: %s\n", v->name,
+		       rf_get_term("weakest", v->weakest, text, sizeof(text)));
 }
 
 /* The verdict has the state in the cluster, so this line only describes this host. */

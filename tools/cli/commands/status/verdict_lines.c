@@ -40,7 +40,7 @@ static void print_stopped_state(const char *name, struct json_object *service)
 	printf("%s%s%s.", *reason ? " (" : "", reason, *reason ? ")" : "");
 }
 
-/* Prints the first sentence. An outage that nobody has asked for is DOWN, even in a failover.
+/* Prints the first sentence. An outage without a request is DOWN, even in a failover.
  */
 static void print_service_state(const char *name, struct json_object *subject,
 				struct json_object *volume)
