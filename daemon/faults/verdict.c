@@ -598,7 +598,7 @@ static void describe_failover(struct rf_verdict *v, const struct rf_verdict_inpu
 			 causes[c->failed_obstacle] ?: "had a fault");
 }
 
-/* Distinguish what somebody has asked for from a failure. */
+/* Distinguish a requested state from a failure. */
 static void explain_wanted_state(struct rf_verdict *v, const struct rf_verdict_input *in)
 {
 	for_each_node (in, n)

@@ -139,7 +139,7 @@ static bool uses_leader_command(const struct volume_state *m)
 	return *m->area_state->daemon->config.hooks.leader_command && needs_leader_command(m);
 }
 
-/* Return true if `leader-command` must fail, because somebody has stopped what it checks. */
+/* Return true if `leader-command` must fail, because what it checks was stopped on purpose. */
 static bool is_command_suspended(const struct volume_state *m,
 				 const struct leader_health *leader)
 {

@@ -60,15 +60,15 @@ void rf_announce_service_change(struct volume_state *m, const struct rf_local_se
 	struct daemon *d = m->area_state->daemon;
 	const uint32_t volume = (uint32_t)(m - d->volume_state);
 	const struct rf_service_view *v = &s->view;
-	struct rf_service_change c = {.service = s->report.name,
-				      .state = rf_run_state_types[v->state].name,
-				      .previous_state = rf_run_state_types[old->state].name,
-				      .cause = v->problem ? rf_problem_types[v->problem].name
-					       : v->is_planned || v->state == RF_RUN_STOPPED
-						       ? "requested"
-					       : v->state == RF_RUN_RUNNING ? "none"
-									    : "leader-change",
-				      .user = v->user};
+	struct rf_service_change c = {
+		.service = s->report.name,
+		.state = rf_run_state_types[v->state].name,
+		.previous_state = rf_run_state_types[old->state].name,
+		.cause = v->problem ? rf_problem_types[v->problem].name
+			 : s->is_outage_planned || v->state == RF_RUN_STOPPED ? "requested"
+			 : v->state == RF_RUN_RUNNING                         ? "none"
+									      : "leader-change",
+		.user = v->user};
 
 	if (v->state == RF_RUN_RUNNING && old->down_since_ns)
 		c.outage_ms = (rf_loop_clock_ns() - old->down_since_ns) / RF_MS_NS;

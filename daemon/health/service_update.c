@@ -88,6 +88,10 @@ static void update_leader_view(struct volume_state *m, struct rf_local_service *
 		v.since_unix_ns = rf_unix_ns() - (now_ns - MIN(now_ns, s->report.since_ns));
 	s->failures += rf_service_has_failed(&v) &&
 		       (v.epoch != old.epoch || !rf_service_has_failed(&old));
+	s->is_outage_planned =
+		!rf_service_has_failed(&v) &&
+		(v.is_planned || old.is_planned ||
+		 (s->is_outage_planned && v.epoch == old.epoch && old.down_since_ns));
 	if (memcmp(&v, &old, sizeof(v)))
 		rf_reports_send_service_soon(s);
 	s->view = v;

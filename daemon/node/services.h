@@ -37,7 +37,7 @@ struct rf_service_view {
 	enum rf_run_state state;
 	enum rf_run_problem problem;
 	enum rf_wanted wanted;
-	bool is_planned;                  /* Somebody has asked for this transient state. */
+	bool is_planned;                  /* A request explains this transient state. */
 	char user[RF_SERVICE_USER_BYTES]; /* The user who has stopped the service, or "". */
 	/* The problem, what the state waits for, or the reason for a wanted stop. */
 	char text[RF_SUPERVISE_TEXT_BYTES];
@@ -61,6 +61,8 @@ struct rf_local_service {
 	/* A request or the creation of the service explains why it does not run yet. */
 	bool is_requested;
 	bool wants_move;
+	bool is_outage_planned; /* A request has begun the outage, and nothing has failed since.
+				 */
 	/* The serial of the last request in this epoch, and the time of that request; 0 = none.
 	 */
 	uint64_t request_serial, request_ns;

@@ -123,8 +123,7 @@
 	  "Number of locks that were held when this host's lease ended.")                     \
 	X(SERVICE_UP, "service_up", g, s, "", "", "1 if the service runs on any host.")       \
 	X(SERVICE_DOWN, "service_down", g, s, "", "",                                         \
-	  "1 if the service does not run, although nobody has stopped, moved or restarted "   \
-	  "it.")                                                                              \
+	  "1 if the service does not run, and no stop, move or restart was requested.")       \
 	X(SERVICE_INFO, "service_info", g, s, "state", "problem",                             \
 	  "Always 1. The labels give the state of the service on its leader, and its "        \
 	  "problem.")                                                                         \

@@ -39,7 +39,7 @@ enum rf_run_state {
 	RF_RUN_STANDBY,  /* This host does not lead, and no part of the service exists here. */
 	RF_RUN_STARTING, /* It has not run since the takeover or since `ringfence start`. */
 	RF_RUN_RUNNING,  /* Its check has passed. */
-	RF_RUN_RESTARTING, /* It is restarted here. Without a problem, somebody asked for that.
+	RF_RUN_RESTARTING, /* It is restarted here. Without a problem, that was requested.
 			    */
 	RF_RUN_STOPPING,
 	RF_RUN_STOPPED, /* This host leads, and the wanted stop is complete. */
@@ -55,7 +55,7 @@ enum rf_run_problem {
 	RF_PROBLEM_CHECK,   /* The check of the service fails. */
 	RF_PROBLEM_TIMEOUT, /* A state has exceeded its bound. */
 	RF_PROBLEM_LOST,    /* A device, mount or address has disappeared. */
-	RF_PROBLEM_HALTED, /* With RF_RUN_FAILED: somebody has stopped a unit with systemctl. */
+	RF_PROBLEM_HALTED,  /* With RF_RUN_FAILED: a unit was stopped with systemctl. */
 	RF_PROBLEM_PACKAGE, /* With RF_RUN_RESTARTING: a package manager has stopped a unit. */
 	RF_PROBLEM_STOP,    /* A unit or a step has failed to stop. */
 	RF_PROBLEM_SILENT,  /* The supervisor does not report. Only the daemon sets this value.

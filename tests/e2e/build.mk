@@ -13,6 +13,7 @@ $(eval $(call rf_program,rf-hold,tests/lib/freeze.c,,))
 $(eval $(call rf_program,rf-lock-client,tests/lib/lock_client.c,libringfence,))
 $(eval $(call rf_program,rf-lun-user,tests/lib/lun_user.c,librf-fencer $(RF_LIB),))
 $(eval $(call rf_program,rf-relay,tests/lib/lossy_relay.c,,))
+$(eval $(call rf_program,rf-mock-supervisor,tests/lib/mock_supervisor.c,libringfence,))
 $(eval $(call rf_program,rf-step,tests/lib/step.c,librf-steps libringfence $(RF_LIB),))
 
 # Tests load these libraries with LD_PRELOAD. They are not installed.
@@ -66,6 +67,8 @@ E2E_TESTS := \
 	tests/e2e/carrier-loss-peers.sh \
 	tests/e2e/health-gateway.sh \
 	tests/e2e/health-failover.sh \
+	tests/e2e/service-states.sh \
+	tests/e2e/service-findings.sh \
 	tests/e2e/unicast.sh \
 	tests/e2e/unicast-fallback.sh \
 	tests/e2e/partition-rejoin.sh \

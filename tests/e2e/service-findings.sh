@@ -12,8 +12,9 @@ lab_conf_more() {
 		dir = $LAB/hooks
 		[health]
 		leader-command = test ! -e $LAB/broken$1
-		interval = 200ms
-		failures = 3
+		interval = 2s
+		timeout = 1900ms
+		failures = 2
 		handovers-per-hour = 20
 	END
 }
@@ -62,9 +63,9 @@ await_protected a
 
 say "leader-command applies only to a service without its own check."
 lab_report 1 db flags=2
-lab_hold_fault 1
+lab_hold_fault 3
 touch "$LAB/broken1"
-never 3 "leader-command evicts a service that has a check" eval '! lab_has_verdict 2 "^OK: db runs on a"'
+never 6 "leader-command evicts a service that has a check" eval '! lab_has_verdict 2 "^OK: db runs on a"'
 lab_report 1 db
 lab_await_verdict 'db runs on b'
 rm "$LAB/broken1"

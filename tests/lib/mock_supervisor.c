@@ -50,17 +50,18 @@ static void build_report(struct rf_service_report *r, const char *name, const ch
 {
 	const struct rf_service_orders *o = find_orders(name);
 
-	*r = (struct rf_service_report){.epoch = o->epoch,
-					.serial = o->serial,
-					.since_ns = 1,
-					.deadline_ns = get_word(words, "overdue=", 0) ?: UINT64_MAX / 2,
-					.definition = get_word(words, "definition=", 1),
-					.flags = get_word(words, "flags=", 0),
-					.finding = (uint8_t)get_word(words, "finding=", 0),
-					.finding_text = "The \"finding\".\033",
-					.gateway_text = "The gateway is silent.",
-					.files = 1,
-					.file = {{get_word(words, "digest=", 1), "/etc/app.conf"}}};
+	*r = (struct rf_service_report){
+		.epoch = o->epoch,
+		.serial = o->serial,
+		.since_ns = 1,
+		.deadline_ns = get_word(words, "overdue=", 0) ?: UINT64_MAX / 2,
+		.definition = get_word(words, "definition=", 1),
+		.flags = get_word(words, "flags=", 0),
+		.finding = (uint8_t)get_word(words, "finding=", 0),
+		.finding_text = "The \"finding\".\033",
+		.gateway_text = "The gateway is silent.",
+		.files = 1,
+		.file = {{get_word(words, "digest=", 1), "/etc/app.conf"}}};
 	snprintf(r->name, sizeof(r->name), "%.63s", name);
 	if (!o->epoch) {
 		r->state = (uint8_t)get_word(words, "standby=", RF_RUN_STANDBY);

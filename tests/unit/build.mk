@@ -90,6 +90,7 @@ $(call rf_unit_test,daemon,test_watchdog.c support.c)
 $(call rf_unit_test,daemon,test_watchdog_policy.c)
 $(B)/tests/watchdog-policy: private LDLIBS += -Wl,--wrap=unlink
 $(call rf_unit_test,daemon,test_verdict.c support.c)
+$(call rf_unit_test,daemon,test_service_view.c support.c)
 $(call rf_unit_test,daemon,test_path_count.c support.c)
 $(call rf_unit_test,daemon,test_timing_monitor.c support.c)
 $(call rf_unit_test,daemon,test_config_values.c support.c)

@@ -28,7 +28,7 @@ struct rf_verdict {
 	enum rf_service_status state;
 	char runs_on[RF_HOST_BYTES]; /* The serving host; "" unless the state is RF_STATE_UP. */
 	char failover[RF_CTL_TEXT_BYTES]; /* Why the leader has taken over; "" = no failover. */
-	/* What somebody has asked for, such as "moving", if that explains RF_STATE_MOVING. */
+	/* The requested activity, such as "moving", if that explains RF_STATE_MOVING. */
 	const char *planned;
 	enum rf_protection level;
 	uint32_t standby;                  /* ID of the node that would take over; 0 = none. */
