@@ -36,7 +36,7 @@ static struct {
 	enum rf_role role;
 	uint64_t role_since_ns, slow_after_ns;
 	uint64_t reported;
-	bool is_recovery_due; /* All faults have cleared, and the hooks have not been told. */
+	bool is_recovery_due; /* All faults have cleared, but no hook has run for that. */
 	enum rf_wait_reason reported_reason;
 	/*
 	 * The cause that was logged when each fault began. The `recovered` log line repeats it

@@ -71,7 +71,7 @@ static void derive_from_report(struct rf_service_view *v, const struct rf_local_
 {
 	const struct rf_service_report *r = &s->report;
 	const bool is_stop_wanted = f->wanted > RF_WANTED_RUNNING;
-	/* The report of a stable state says nothing about the time since a new request. */
+	/* The report of a stable state does not show the time since a new request. */
 	const bool is_request_new = f->now_ns < s->request_ns + SILENCE_NS;
 
 	set_view_state(v, get_reported_state(r, f), r->problem, r->text);

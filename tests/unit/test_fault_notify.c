@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core_harness.h"
+#include "daemon/faults/cluster_view.h"
 #include "daemon/faults/path_monitor.h"
 #include "daemon/control/server.h"
 #include "daemon/hooks/dispatch.h"
@@ -29,6 +30,8 @@ static uint64_t next_ns;
 static void (*after_round)(void *owner);
 static char said[4096];
 static enum rf_log_level last_level;
+static enum rf_service_status service_state;
+static unsigned recoveries;
 
 /* ---- what the daemon has around it ---- */
 
@@ -95,7 +98,13 @@ void rf_hook_dispatch_fault(struct daemon *daemon, uint32_t volume,
 {
 	(void)daemon;
 	(void)volume;
-	(void)account;
+	recoveries += !account;
+}
+
+void rf_get_volume_verdict(struct rf_verdict *verdict, const struct volume_state *volume)
+{
+	(void)volume;
+	*verdict = (struct rf_verdict){.state = service_state};
 }
 
 void rf_network_faults_poll(struct daemon *daemon, uint64_t now_ns)
@@ -202,6 +211,24 @@ static void log_level_comes_from_fault_table(void **state)
 	assert_int_equal(last_level, RF_LOG_ERR);
 }
 
+static void recovery_waits_for_the_service(void **state)
+{
+	static struct rf_local_service service;
+
+	(void)state;
+	managed.first_service = &service;
+	managed.is_service_failing = true;
+	service_state = RF_STATE_DOWN;
+	goes_on_for(S_NS);
+	recoveries = 0;
+	managed.is_service_failing = false;
+	goes_on_for(S_NS);
+	assert_int_equal(recoveries, 0);
+	service_state = RF_STATE_UP;
+	goes_on_for(S_NS);
+	assert_int_equal(recoveries, 1);
+}
+
 static void slow_step_is_logged_while_it_lasts(void **state)
 {
 	(void)state;
@@ -227,11 +254,9 @@ static void slow_step_is_logged_while_it_lasts(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		EACH(reason_ends_with_its_fault),
-		EACH(a_reason_lasts_through_elections),
-		EACH(only_a_fault_wakes_the_daemon),
-		EACH(log_level_comes_from_fault_table),
-		EACH(slow_step_is_logged_while_it_lasts),
+		EACH(reason_ends_with_its_fault),     EACH(a_reason_lasts_through_elections),
+		EACH(only_a_fault_wakes_the_daemon),  EACH(log_level_comes_from_fault_table),
+		EACH(recovery_waits_for_the_service), EACH(slow_step_is_logged_while_it_lasts),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

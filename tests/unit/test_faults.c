@@ -116,6 +116,13 @@ static void inject_flag(enum rf_fault fault)
 		volumes[1].takeover =
 			(struct rf_takeover_record){.rehearsal = RF_OBSTACLE_CANNOT_START,
 						    .error.text = "Unmask the unit."};
+	if (fault == RF_FAULT_SERVICE_AT_RISK) {
+		static struct rf_local_service service = {
+			.report.name = "db", .finding.kind = RF_FINDING_OTHER_FILES};
+
+		service.finding_since_ns = rf_loop_clock_ns() - 11000000000ull;
+		volumes[1].first_service = &service;
+	}
 	if (fault == RF_FAULT_LUN_STALLED)
 		paths[1][RF_LUN_DATA].stalled_lun = "/dev/mapper/data";
 	if (fault == RF_FAULT_BROKEN_HOOK)

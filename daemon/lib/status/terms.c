@@ -12,7 +12,7 @@ static const struct term {
 	{"role", "follower", "standby"},
 	{"role", "excluding", "fencing"},
 	{"quorum", "survivors", "running-voters"},
-	{"ended", "no-word", "silence"},
+	{"ended", "no-word", "failed"},
 	/* An array that cannot abort a command rejects it instead. */
 	{"excluded_by", "aborted", "storage"},
 	{"proof", "next-life", "restarted"},
