@@ -22,7 +22,7 @@ expect_output '^1 san-a +\.#+\.+#+\.+#+\.+#+\.$'
 expect_output '^2 san-b +\.+#+\.+#+\.+#+\.+$'
 expect_output '^no leader +!( +!+)+ *$'
 expect_output '^ *5 +2 silence +expired +1\.88 s +s+p+cx+or$'
-expect_output '^ *9 +2 silence +no-word +516 ms'
+expect_output '^ *9 +2 silence +failed +516 ms'
 # Longer phases have longer bars.
 bar() {
 	sed -n "s/^ *$1 .* s  *\([spcxor]*\)$/\1/p; s/^ *$1 .* ms  *\([spcxor]*\)$/\1/p" "$LAB/out"

@@ -40,7 +40,7 @@ lab_await_verdict '^CRITICAL: db is DOWN\. NOT protected: db has exited on a\. T
 lab_await_verdict '^OK: web runs on a\. Protected: b can take over\.$'
 expect "the standby's metric shows it" has_metric 2 'ringfence_service_down{volume="vol0",service="db"} 1'
 expect "the other service is up" has_metric 2 'ringfence_service_up{volume="vol0",service="web"} 1'
-expect "the JSON shows it" lab_status_is 2 '.services[0] | .state == "stopped" and .leader_state == "failed" and .problem == "exited" and .host == "a"'
+must 5 "the JSON shows it" lab_status_is 2 '.services[0] | .state == "stopped" and .leader_state == "failed" and .problem == "exited" and .host == "a"'
 lab_report 1 db $LAB_STARTING
 never 2 "a retry hides the failure" eval '! lab_has_verdict 2 "db has exited"'
 expect "nothing has recovered" eval '! lab_has_event recovered'

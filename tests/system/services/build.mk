@@ -11,14 +11,14 @@ ifeq ($(rf_quick),)
 		tests/system/services/failover.sh tests/system/services/parts.sh tests/system/services/adoption.sh \
 		tests/system/services/test-failover.sh tests/system/services/surroundings.sh tests/system/services/lvm-shutdown.sh tests/system/services/orderly-stop.sh \
 		tests/system/services/stop-accidents.sh tests/system/services/stop-own-units.sh tests/system/services/supervisor.sh \
-		tests/system/services/restarts.sh tests/system/services/checks.sh \
+		tests/system/services/restarts.sh tests/system/services/checks.sh tests/system/services/remedies.sh \
 		tests/system/services/file.sh
 else
 	@RF_SIDE_BY_SIDE=3 tests/lib/run services $(addprefix tests/system/services/,orderly-stop.sh database.sh setup.sh parts.sh)
 endif
 
 check-services-stock: test-programs
-	@SLOW=1 tests/lib/run services-stock tests/system/services/profiles.sh tests/system/services/stock.sh tests/system/services/adoption.sh
+	@SLOW=1 tests/lib/run services-stock tests/system/services/profiles.sh tests/system/services/stock.sh tests/system/services/adoption.sh tests/system/services/mail.sh
 
 # check-services-examples tests a container and a libvirt guest. check-services-vm tests each
 # fence, LVM and NFS in a virtual machine.
