@@ -564,6 +564,38 @@ tests:
               description: 'Run `ringfence status` to see the new leader. Run `journalctl -u ringfenced | grep health` on a to see the output of the check.'
       - {eval_time: 20m, alertname: RingfenceHealthHandover}
 
+  - name: a service that is down on changing hosts is one alert, and a planned move is none
+    interval: 1m
+    input_series:
+      - {series: 'ringfence_volume_info{volume="vol0",instance="a",area="x"}', values: '1x80'}
+      - {series: 'ringfence_volume_info{volume="vol0",instance="b",area="x"}', values: '1x80'}
+      - {series: 'ringfence_service_down{volume="vol0",service="db",instance="a"}', values: '0 1 0 0x77'}
+      - {series: 'ringfence_service_down{volume="vol0",service="db",instance="b"}', values: '0 0 1 0x77'}
+      - {series: 'ringfence_service_failures_total{volume="vol0",service="db",instance="a"}', values: '0 1 2 3x77'}
+      - {series: 'ringfence_protected{volume="vol0",instance="a"}', values: '0x80'}
+      - {series: 'ringfence_protection_info{volume="vol0",instance="a",level="down",cause="planned-move"}', values: '1x80'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: RingfenceServiceDown}
+      - eval_time: 2m
+        alertname: RingfenceServiceDown
+        exp_alerts:
+          - exp_labels: {severity: critical, area: x, volume: vol0, service: db}
+            exp_annotations:
+              writable: No reachable host can write vol0 now.
+              summary: service db is down
+              description: 'Run `ringfence status` on any host. Its first lines name the cause and the remedy.'
+      - {eval_time: 3m, alertname: RingfenceServiceDown}
+      - eval_time: 4m
+        alertname: RingfenceServiceRestarts
+        exp_alerts:
+          - exp_labels: {severity: warning, volume: vol0, service: db, instance: a}
+            exp_annotations:
+              writable: No reachable host can write vol0 now.
+              summary: service db keeps failing on a
+              description: 'Run `ringfence history` to see the cause of each failure.'
+      - {eval_time: 70m, alertname: RingfenceServiceRestarts}
+      - {eval_time: 4m, alertname: RingfenceNotProtected}
+
   - name: an unprotected volume raises one alert, even if the cause changes
     interval: 1m
     input_series:

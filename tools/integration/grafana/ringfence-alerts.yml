@@ -72,8 +72,9 @@ groups:
         # The cause is not a label, so a changing cause does not restart the waiting time.
         expr: >
           min by (area, cluster, volume) (
-          ringfence_protected * on (job, instance, volume) group_left (area, cluster) ringfence_volume_info
-          or on (job, instance, volume) ringfence_protected) == 0
+          (ringfence_protected * on (job, instance, volume) group_left (area, cluster) ringfence_volume_info
+          or on (job, instance, volume) ringfence_protected)
+          unless on (job, instance, volume) ringfence_protection_info{cause="planned-move"}) == 0
         for: 2m
         labels:
           severity: warning
@@ -302,6 +303,28 @@ groups:
           summary: "{{ $labels.instance }} leads {{ $labels.volume }}, but its service check fails"
           description: "The volume can be written. Run `ringfence status` on {{ $labels.instance }} to see why the volume was not handed over. Check the unit that it names, or run the configured leader-command manually."
 
+      - alert: RingfenceServiceDown
+        # Every host reports the service, so the alert continues while the service changes hosts.
+        expr: >
+          max by (area, volume, service) (
+          ringfence_service_down * on (job, instance, volume) group_left (area) ringfence_volume_info) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          writable: *writable
+          summary: "service {{ $labels.service }} is down"
+          description: "Run `ringfence status` on any host. Its first lines name the cause and the remedy."
+
+      - alert: RingfenceServiceRestarts
+        expr: increase(ringfence_service_failures_total[1h]) > 2.5
+        labels:
+          severity: warning
+        annotations:
+          writable: *writable
+          summary: "service {{ $labels.service }} keeps failing on {{ $labels.instance }}"
+          description: "Run `ringfence history` to see the cause of each failure."
+
       - alert: RingfenceHealthHandover
         expr: increase(ringfence_health_handovers_total[15m]) > 0
         labels:
@@ -321,7 +344,7 @@ groups:
 
       - alert: RingfenceTrouble
         # Faults without a specific alert. `tests/lint/faults --write` generates the list.
-        expr: ringfence_trouble{cause=~"area-overwritten|disk-not-shared|takeover-fails|disk-put-back|stopped|unsafe-fence|undrained|barred|device-missing|leftover-key|single-path|lun-stalled|path-lost|local-network|no-network|other-key|timing-misfit|memory-limit|run-full|locks-full|config-invalid|host-renamed|helper-died|array-loses-keys|array-untested|rehearsal-fails|hook-broken"} == 1
+        expr: ringfence_trouble{cause=~"area-overwritten|disk-not-shared|takeover-fails|disk-put-back|stopped|unsafe-fence|undrained|barred|device-missing|leftover-key|single-path|lun-stalled|path-lost|local-network|no-network|other-key|timing-misfit|memory-limit|run-full|locks-full|config-invalid|host-renamed|helper-died|array-loses-keys|array-untested|rehearsal-fails|service-at-risk|hook-broken"} == 1
         for: 30s
         labels:
           severity: warning
