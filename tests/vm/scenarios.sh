@@ -162,7 +162,7 @@ fault_cut() { # The leader is allowed to keep the volume.
 	set_cluster_link 2 on
 }
 # joined NODE: succeed if the node has joined. It may be the leader of all volumes.
-joined() { on "$1" "tool status"; [[ $SAN_OUTPUT =~ follower|active ]]; }
+joined() { on "$1" "tool status"; [[ $SAN_OUTPUT =~ \ standby\ |active ]]; }
 
 # ---- running the scenarios ----
 

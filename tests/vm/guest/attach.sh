@@ -120,7 +120,7 @@ conf "fence = gate
 		priority = 0" vm3
 ringfenced --config /tmp/at/conf --socket /tmp/at/sock >/tmp/at/log 2>&1 &
 daemon=$!
-joined() { timeout $((2 * SLOW)) ringfence --socket /tmp/at/sock status 2>/dev/null | grep -q follower; }
+joined() { timeout $((2 * SLOW)) ringfence --socket /tmp/at/sock status 2>/dev/null | grep -q ' standby '; }
 until_true 20000 joined || { not_ok "a follower"; tail /tmp/at/log; }
 dmsetup suspend --noflush --nolockfs q2
 conf "fence = gate" vm3

@@ -356,7 +356,7 @@ static void print_test_report(struct json_object *doc)
 						 {"WORKING", "paths_working", 0, true},
 						 {"FENCE", "fence", 0, 0}};
 	static const struct out_col phases[] = {{"VOLUME", "volume", 0, 0},
-						{"EXCLUDED-BY", "excluded_by", 0, 0},
+						{"FENCED-BY", "excluded_by", 0, 0},
 						HISTORY_PHASE_COLS};
 	static const struct out_col paths[] = {{"DEVICE", "device", 0, 0},
 					       {"PATH", "path", 0, 0},
