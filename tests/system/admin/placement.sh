@@ -26,7 +26,7 @@ hosts_begin a b c
 init_command a b,c
 expect_exit 0 on a ringfence "${INIT[@]}"
 for host in b c; do
-	expect_exit 0 on $host ringfence join a --ssh "$SSH" --yes
+	expect_exit 0 on $host ringfence join a --ssh "$SSH"
 done
 expect_exit 0 on a ringfence "${SERVICE[@]}" --yes
 expect_exit 0 on a ringfence service set data 'prefer=a, c, b'
