@@ -31,7 +31,7 @@ for host in a c; do
 	on $host ip address add "fd99::${NUMBER[$host]}/64" dev eth0 nodad
 done
 expect_exit 0 on c ringfence join '[fd99::1]' --ssh "$SSH"
-expect "c has not received the service" test -e "$(host_root c)/etc/systemd/system/ringfence-data.target"
+expect "c has not received the service" test -e "$(host_root c)/etc/ringfence/services/data.conf"
 expect_exit 3 on c ringfence status --check --no-such-option
 
 # The move removes the address through which its caller has logged in.
@@ -82,9 +82,10 @@ expect_output 'Waiting for ssh to log in on b'
 lab_filter 2 ''
 
 # The monitor of the lease gives up although the daemon keeps the lease, as after a slow restart.
-epoch=$(on a ringfence --json leader vol0 | jq .epoch)
-expect_exit 0 on a pkill -KILL -f '^ringfence .*run .* hold vol0'
-must 40 "a new leadership begins" eval "[ \"\$(on a ringfence --json leader vol0 | jq .epoch)\" != $epoch ]"
+started=$(on a systemctl show -p InvocationID --value app)
+expect_exit 0 on a pkill -KILL -x ringfence-guard
+must 40 "the service restarts with a new monitor" on a sh -c "pgrep -x ringfence-guard && systemctl is-active app &&
+	! systemctl show -p InvocationID app | grep $started"
 await_first_line a '^data runs on'
 expect_exit 0 on a ringfence move data --to a
 

@@ -264,7 +264,7 @@ task_grow() {
 	task "$host" grow data
 }
 
-# A changed option needs a stop of the service, which the message advises.
+# A changed mount option needs a stop of the service, which the message advises.
 task_change_service() {
 	local host options
 	pick host "${MEMBERS[@]}"
@@ -279,6 +279,135 @@ task_handover() {
 	! runs_app "$before" || fail "the service stays on $before"
 	wait_until 30 find_runner || fail "the service runs nowhere after the handover"
 	run "$RUNNER" grep -x "$SEED.$WRITES" /srv/data/unsynced || fail "the handover has lost a file"
+}
+
+# Print how often the application has started, on all hosts together.
+count_starts() {
+	local host
+	for host in a b c d; do
+		cat "$(host_root "$host")/opt/app/log/output" 2>/dev/null
+	done | grep -c '^started$'
+}
+
+# task_on_any_member ARGUMENT...
+task_on_any_member() {
+	local host
+	pick host "${MEMBERS[@]}"
+	task "$host" "$@"
+}
+
+# Set RUNNER to the leader, and succeed if all members show the stop and name a standby.
+is_stop_shown() {
+	local host
+	for host in "${MEMBERS[@]}"; do
+		first_line_is "$host" "^data was stopped by .*seed $SEED.*when [a-d] takes" || return
+		! on "$host" ringfence -q is-leader vol0 || RUNNER=$host
+	done
+}
+
+await_stop() {
+	wait_until 40 is_stop_shown || fail "the stop is not shown: $(for host in "${MEMBERS[@]}"; do first_line "$host"; done)"
+}
+
+# Whatever follows a stop, the application must not start before `ringfence start`.
+task_stop() {
+	local unmount event starts host
+	pick unmount '' --unmount
+	pick event move power_failure blackout setup restart_daemons
+	tasks[-1]+=":$event"
+	task_on_any_member stop data --reason "seed $SEED" $unmount
+	! find_runner || fail "the service still runs on $RUNNER"
+	starts=$(count_starts)
+	await_stop
+	case $event in
+	move) task_on_any_member move data ;;
+	power_failure)
+		host_off "$RUNNER"
+		list_others "$RUNNER"
+		wait_until 30 on "${OTHERS[0]}" sh -c "ringfence leader vol0 | grep -vw $RUNNER" || fail "no host has taken over"
+		host_on "$RUNNER"
+		;;
+	blackout)
+		for host in "${MEMBERS[@]}"; do host_off "$host"; done
+		for host in "${MEMBERS[@]}"; do host_on "$host"; done
+		;;
+	setup) task_on_any_member "${SERVICE[@]}" ;;
+	restart_daemons) run "$RUNNER" systemctl restart ringfenced ringfence-supervisor ;;
+	esac
+	await_stop
+	if [ -n "$unmount" ]; then
+		! run "$RUNNER" mountpoint /srv/data || fail "the filesystem is mounted"
+	else
+		wait_until 30 on "$RUNNER" mountpoint /srv/data || fail "the filesystem is not mounted"
+	fi
+	! find_runner && [ "$(count_starts)" = "$starts" ] || fail "the stopped service has started"
+	task_on_any_member start data
+	find_runner || fail "the service runs nowhere after the start"
+}
+
+task_restart() {
+	local before=$RUNNER starts
+	starts=$(count_starts)
+	task_on_any_member restart data
+	runs_app "$before" && [ "$(count_starts)" -gt "$starts" ] || fail "the service was not restarted on $before"
+	wait_until 10 on "$before" sh -c 'ringfence --json history --volume vol0 |
+		jq -e ".volumes[0].events[-1] | .state == \"running\" and .request == \"restart\""' ||
+		fail "the history lacks the restart"
+}
+
+# has_addresses COUNT: succeed if the runner has that many of the two addresses of the service.
+has_addresses() {
+	[ "$(on "$RUNNER" ip -o address | grep -c ' 10.99.0.2[01]/')" = "$1" ]
+}
+
+# set_key ASSIGNMENT: the change must reach all members, and must not restart the application.
+set_key() {
+	local host starts file=etc/ringfence/services/data.conf
+	starts=$(count_starts)
+	task_on_any_member service set data "$1"
+	for host in "${MEMBERS[@]}"; do
+		cmp "$(host_root "$host")/$file" "$(host_root "$RUNNER")/$file" || fail "the service files differ"
+	done
+	check_cluster
+	[ "$(count_starts)" = "$starts" ] || fail "$1 has restarted the service"
+}
+
+task_set_address() {
+	set_key address+=10.99.0.21/24
+	wait_until 30 has_addresses 2 || fail "the address was not added"
+	set_key address-=10.99.0.21/24
+	wait_until 30 has_addresses 1 || fail "the address was not removed"
+}
+
+# Succeed if the host has joined and no member names it as the next leader.
+stays_out() {
+	on "$1" ringfence --json status | json_true '.daemon.drained and .volumes[0].role == "follower"' &&
+		! first_line_is "$RUNNER" "when $1 takes"
+}
+
+task_drain() {
+	local drained
+	pick drained "${MEMBERS[@]}" "$RUNNER"
+	task_on_any_member drain "$drained"
+	find_runner && [ "$RUNNER" != "$drained" ] || fail "the service has not left $drained"
+	host_off "$drained"
+	host_on "$drained"
+	wait_until 30 stays_out "$drained" || fail "the reboot has ended the drain: $(first_line "$RUNNER")"
+	! run "$RUNNER" ringfence move data --to "$drained" || fail "a drained host has accepted the service"
+	task_on_any_member admit "$drained"
+	wait_until 30 on "$RUNNER" sh -c "! ringfence nodes | grep -E 'drained|paused'" || fail "$drained was not admitted"
+}
+
+task_rebalance() {
+	local target
+	list_others "$RUNNER"
+	pick target "${OTHERS[@]}"
+	set_key "prefer=$target"
+	wait_until 30 first_line_is "$RUNNER" "when $target takes" || fail "$target is not preferred: $(first_line "$RUNNER")"
+	task_on_any_member rebalance
+	check_cluster
+	[ "$RUNNER" = "$target" ] || fail "the service runs on $RUNNER instead of $target"
+	set_key prefer=
 }
 
 # ---- tasks of a pool ----
@@ -377,7 +506,8 @@ for SEED; do
 	check_cluster 0
 	while [ ${#tasks[@]} -lt $TASKS_PER_SEED ]; do
 		pick next move move_from_mount add_host add_host add_host retire reinstall power_failure rotate_key grow \
-			change_service handover add_pool change_luns change_luns change_pool change_pool
+			change_service handover add_pool change_luns change_luns change_pool change_pool stop stop stop restart \
+			set_address drain rebalance
 		[ ${#tasks[@]} != $sabotage_at ] || next=sabotage
 		tasks+=("$next")
 		"task_$next"

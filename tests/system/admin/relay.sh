@@ -77,7 +77,7 @@ reports 107 false relay a "${INIT[@]}" --profile san
 # Without --id, the repetition would add the group that owns the new data.
 SERVICE+=(--id "group:app:$(on a id -g app)")
 PLAN=--check converges relay a "${SERVICE[@]}"
-on b rm /etc/systemd/system/ringfence-data-announce.service
+on b rm /etc/ringfence/services/data.conf
 converges relay a "${SERVICE[@]}"
 
 # A mistake is found before the restart, or else the previous definition returns.

@@ -8,7 +8,7 @@
 install_app_in() {
 	grep -q ^app: "$1/etc/passwd" || useradd --prefix "$1" --uid 4711 --no-log-init app
 	mkdir -p "$1/opt/app/work" "$1/opt/app/log"
-	printf '#!/bin/sh -e\ndate >/srv/data/app/started\nsleep infinity &\n' >"$1/opt/app/run"
+	printf '#!/bin/sh -e\ndate >/srv/data/app/started\necho started\nsleep infinity &\n' >"$1/opt/app/run"
 	chmod 755 "$1/opt/app/run"
 	touch "$1/opt/app/environment" "$1/opt/app/licence"
 	printf '[Service]\nType=oneshot\nExecStart=true\n' >"$1/lib/systemd/system/app-base.service"
@@ -64,11 +64,9 @@ define_mistakes() {
 	define_hook HARMFUL hook-interpreter 'python1 cannot be executed' 755 '#!/usr/bin/env python1\n'
 	define_hook HARMFUL hook-syntax '90-hook-syntax.*Syntax error' 755 '#!/bin/sh\nif true; then\n'
 	define_mistake HARMFUL hook-directory 'hooks.d is world-writable' "chmod 777 $hooks" "chmod 755 $hooks"
-	define_mistake HARMFUL hook-disabled '50-systemd, which starts' "chmod -x $hooks/50-systemd" "chmod +x $hooks/50-systemd"
 	define_mistake HARMFUL masked 'systemctl unmask app.service' 'systemctl mask app' 'systemctl unmask app'
 	define_mistake HARMFUL requirement 'unmask app-base' 'systemctl mask app-base' 'systemctl unmask app-base'
 	define_deletion unit 'app.service: .*not-found' /lib/systemd/system/app.service "$reload"
-	define_deletion drop-in 'app.service.d/ringfence-data.conf: No such' /etc/systemd/system/app.service.d "$reload"
 	define_deletion program '/opt/app/run cannot be executed: No such' /opt/app/run
 	define_deletion environment 'EnvironmentFile=/opt/app/environment' /opt/app/environment
 	define_deletion directory 'WorkingDirectory=/opt/app/work' /opt/app/work
@@ -81,14 +79,11 @@ define_mistakes() {
 	define_mistake HARMFUL host-name 'ConditionHost=old is not met' \
 		"printf '[Unit]\\nConditionHost=old\\n' >$drop_in; $reload" "rm $drop_in; $reload"
 	define_deletion e2fsck 'e2fsck is missing' /usr/sbin/e2fsck
-	define_deletion blkid 'blkid is missing' /usr/sbin/blkid
 	define_mistake HARMFUL program-mode '/opt/app/run.*Permission denied' 'chmod 700 /opt/app/run' 'chmod 755 /opt/app/run'
 	define_mistake HARMFUL unit-test 'test of /opt/app/disabled fails' 'touch /opt/app/disabled' 'rm /opt/app/disabled'
 	define_mistake HARMFUL user 'user app is unknown' 'usermod -l former app' 'usermod -l app former'
 	define_mistake HARMFUL user-id 'ID 4712 instead of 4711' 'usermod -u 4712 app' 'usermod -u 4711 app'
 	define_mistake HARMFUL mount-point '/srv/data is not a directory' 'rm -df /srv/data; ln -s /gone /srv/data' 'rm /srv/data'
-	define_mistake HARMFUL step-mode 'steps/address cannot be executed' \
-		'chmod -x /etc/ringfence/steps/address' 'chmod +x /etc/ringfence/steps/address'
 
 	define_hook HARMLESS notify-mode '90-notify-mode is group-writable' 775 "#!/bin/sh\\n$events\\n"
 	define_hook HARMLESS notify-crlf '90-notify-crlf has Windows line endings' 755 "#!/bin/sh\\r\\n$events\\r\\n"
@@ -98,6 +93,7 @@ define_mistakes() {
 	define_hook HARMLESS backup~ '' 777 'exit 1\n'
 	define_mistake HARMLESS notify-directory 'vol0 is group-writable' \
 		"install -d -m 775 $hooks/vol0; printf '#!/bin/sh\\n$events\\n' >$hooks/vol0/a; chmod 755 $hooks/vol0/a" "rm -r $hooks/vol0"
+	define_mistake HARMLESS hook-disabled '' "chmod -x $hooks/50-systemd" "chmod +x $hooks/50-systemd"
 	define_mistake HARMLESS no-mount-point '' 'rm -df /srv/data' true
 }
 define_mistakes

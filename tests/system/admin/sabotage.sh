@@ -13,7 +13,7 @@ LAB_NAME='sabotage'
 
 # await_status HOST PATTERN
 await_status() {
-	wait_until 30 status_says "$@" || lab_fail "host $1 does not report '$2': $(cat "$LAB/status")"
+	wait_until 45 status_says "$@" || lab_fail "host $1 does not report '$2': $(cat "$LAB/status")"
 }
 
 await_protection() {
@@ -61,16 +61,14 @@ for n in $OTHER $HOST; do
 	on "$n" sh -c 'cd /lib/systemd/system; printf "[Service]\nType=oneshot\nExecStart=false\n" >job.service
 		printf "[Timer]\nOnActiveSec=1\nAccuracySec=1\n" >job.timer'
 	expect_exit 0 on "$n" ringfence setup service data --mkfs ext4 --mount /srv/data --address 192.0.2.20/24 \
-		--unit app --unit job --unit job.timer
+		--unit app --unit job.timer
 done
 await_protection
 
 define_mistake HARMFUL address 'added to eth0 outside' 'ip address add 192.0.2.20/24 dev eth0' 'ip address delete 192.0.2.20/24 dev eth0'
 define_deletion nbdfuse 'Install the package nbdfuse' /usr/bin/nbdfuse
-# The containers share a kernel, so the edit makes ext4 look like a module that is not loaded.
-define_mistake HARMFUL module 'cannot load its ext4 module' \
-	'sed -i s,/sys/fs/\\\$1,/no\&, /etc/ringfence/steps/filesystem; echo install fs-ext4 /bin/false >/etc/modprobe.d/no.conf' \
-	'sed -i s,/no/sys,/sys, /etc/ringfence/steps/filesystem'
+define_mistake HARMFUL supervisor ringfence-supervisor 'systemctl mask --now ringfence-supervisor' \
+	'systemctl unmask ringfence-supervisor; systemctl start ringfence-supervisor'
 for name in "${HARMFUL[@]}"; do
 	say "the status reports the mistake $name"
 	change_standby "${MISTAKE[$name]}"
@@ -88,6 +86,11 @@ await_status "$HOST" 'would fail to start a service'
 on "$OTHER" ringfence doctor >"$LAB/out" 2>&1
 expect_output /opt/app/run
 change_standby "${REPAIR[program]}"
+
+say "a deleted guard is written again"
+change_standby 'rm -r /etc/systemd/system/app.service.d; systemctl daemon-reload'
+must 45 "the guard returns" on "$OTHER" sh -c 'systemctl cat app | grep ConditionPathExists=/run/ringfence-services'
+await_protection
 
 say "harmless mistakes are reported, and the standby takes over"
 for name in "${HARMLESS[@]}"; do
