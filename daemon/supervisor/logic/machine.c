@@ -51,6 +51,14 @@ static void forget_failures(struct machine *m)
 	m->pending.problem = m->last.problem = RF_PROBLEM_NONE;
 }
 
+static void begin_recycle(struct machine *m, enum rf_service_level level)
+{
+	if (level == RF_LEVEL_SERVICE)
+		return;
+	m->recycle_level = m->is_recycling ? MIN(m->recycle_level, level) : level;
+	m->is_recycling = true;
+}
+
 void machine_init(struct machine *m)
 {
 	*m = (struct machine){.is_frozen = true};
@@ -60,6 +68,8 @@ void machine_revive(struct machine *m)
 {
 	/* The administrator may have unmounted a filesystem since it was last observed. */
 	m->filesystems.is_outdated |= !m->is_passing;
+	if (m->lost.problem)
+		begin_recycle(m, m->lost.restart_level);
 	m->needs_start = true;
 	forget_failures(m);
 }
@@ -123,14 +133,6 @@ void machine_on_check(struct machine *m, const struct rf_service *s,
 			MIN(2 * m->check_delay_ms, QUICK_CHECK_MS) ?: FIRST_CHECK_DELAY_MS;
 		m->check_ms = now_ms + m->check_delay_ms;
 	}
-}
-
-static void begin_recycle(struct machine *m, enum rf_service_level level)
-{
-	if (level == RF_LEVEL_SERVICE)
-		return;
-	m->recycle_level = m->is_recycling ? MIN(m->recycle_level, level) : level;
-	m->is_recycling = true;
 }
 
 /* An override that precedes the first leadership that this process sees applies to it. */

@@ -32,15 +32,8 @@ define_service() {
 		printf '%s\n' '[service data]' 'volume = vol0' 'mount = /srv/data' 'address = 192.0.2.20/24' "$@" |
 			on "$n" sh -c "mkdir -p ${FILE%/*}; cat >/etc/ringfence/draft; mv /etc/ringfence/draft $FILE"
 	done
-	for n in 1 2; do
-		must 30 "host $n applies the file" is_applied $n "${*: -1}"
-	done
-}
-
-# is_applied N LINE: the last valid copy is written before the supervisor loads it, and the request waits for that.
-is_applied() {
-	on "$1" grep -qxF "$2" /var/lib/ringfence/services/data.conf &&
-		on "$1" /usr/libexec/ringfence/ringfence-supervisor down mounts no-such-service
+	# This request has no effect, but is answered only when the files have been read.
+	on_both '/usr/libexec/ringfence/ringfence-supervisor down mounts no-such-service'
 }
 
 # service_is FILTER: test the status of the service, as HOST reports it.
