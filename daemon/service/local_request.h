@@ -43,6 +43,7 @@ enum rf_local_verb {
 	 * RF_LOCAL_DOWN, the next `ringfence start` or `stop`, or the end of the leadership.
 	 */
 	RF_LOCAL_UP = 1,
+	RF_LOCAL_RESTART, /* Stops a level and those above it, which then start again. */
 	RF_LOCAL_DOWN,    /* Stops a level and those above it, for as long as RF_LOCAL_UP. */
 	RF_LOCAL_REFRESH, /* Opens the devices of a volume that were added or have returned. */
 	/*

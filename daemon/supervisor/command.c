@@ -10,6 +10,7 @@
 #include "command.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/process.h"
+#include "daemon/service/systemd_bus.h"
 #include "fronts.h"
 #include "ringfence/error.h"
 
@@ -26,15 +27,44 @@ static int print_usage(void)
 	return RF_EXIT_USAGE;
 }
 
-static bool is_started_by_supervisor(const char *verb)
+static bool is_started_by_supervisor(const char *unit, const char *verb)
 {
-	char path[PATH_MAX], *unit = NULL;
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), SYNC_DIRECTORY "/%s.%s", unit, verb);
+	return !access(path, F_OK);
+}
+
+static void note_restart_job(const struct rf_bus_unit *unit, void *is_restart)
+{
+	*(bool *)is_restart = !strcmp(unit->job, "restart");
+}
+
+static bool is_restarting(char *unit)
+{
+	bool is_restart = false;
+	sd_bus *bus = NULL;
+
+	if (rf_bus_connect(&bus, RF_BUS_DIRECT, TASK_BUS_TIMEOUT_MS))
+		rf_bus_list_units(bus, (char *[]){unit, NULL}, false, note_restart_job,
+				  &is_restart);
+	rf_bus_close(&bus);
+	return is_restart;
+}
+
+/* Returns what the command of a generated unit requests, or 0 if it requests nothing. */
+static enum rf_local_verb refine_verb(enum rf_local_verb verb, const char *word)
+{
+	char *unit = NULL;
 
 	if (sd_pid_get_unit(0, &unit) < 0)
-		return false;
-	snprintf(path, sizeof(path), SYNC_DIRECTORY "/%s.%s", unit, verb);
+		return verb;
+	if (is_started_by_supervisor(unit, word))
+		verb = 0;
+	else if (verb == RF_LOCAL_DOWN && is_restarting(unit))
+		verb = RF_LOCAL_RESTART;
 	free(unit);
-	return !access(path, F_OK);
+	return verb;
 }
 
 /* Each request is idempotent, so it is repeated if the supervisor restarts. */
@@ -77,9 +107,9 @@ static int change_wanted_state(enum rf_local_verb verb, char *name)
 int command_run(int argc, char **argv)
 {
 	static const char *const levels[] = {"", "devices", "mounts", "addresses", "service"};
-	const enum rf_local_verb verb = !strcmp(*argv, "up")     ? RF_LOCAL_UP
-					: !strcmp(*argv, "down") ? RF_LOCAL_DOWN
-								 : RF_LOCAL_REFRESH;
+	enum rf_local_verb verb = !strcmp(*argv, "up")     ? RF_LOCAL_UP
+				  : !strcmp(*argv, "down") ? RF_LOCAL_DOWN
+							   : RF_LOCAL_REFRESH;
 	enum rf_service_level level = RF_LEVEL_SERVICE;
 	struct rf_local_reply reply;
 
@@ -87,7 +117,8 @@ int command_run(int argc, char **argv)
 		level--;
 	if (verb == RF_LOCAL_REFRESH ? argc != 2 || strcmp(*argv, "refresh") : !level)
 		return print_usage();
-	if (is_started_by_supervisor(*argv))
+	verb = refine_verb(verb, *argv);
+	if (!verb)
 		return 0;
 	send_request(verb, level, argv[argc - 1], &reply);
 	if (!reply.code && reply.has_work && level == RF_LEVEL_SERVICE)

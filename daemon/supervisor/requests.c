@@ -154,6 +154,25 @@ static void serve_down(struct client *c, struct service *first)
 		confirm(c);
 }
 
+static void serve_restart(struct client *c)
+{
+	bool is_complete = c->is_applied;
+
+	each_addressed (c, s) {
+		if (!c->is_applied)
+			machine_recycle(s->m, c->request.level == RF_LEVEL_SERVICE
+						      ? RF_LEVEL_DEVICES
+						      : c->request.level - 1);
+		else if (!c->is_done && s->m->problem == RF_PROBLEM_STOP)
+			reply_to(c, RF_EXIT_AGAIN, "%s", s->m->text);
+		is_complete &= !s->m->is_recycling;
+	}
+	supervisor.has_news |= !c->is_applied;
+	c->is_applied = true;
+	if (is_complete && !c->is_done)
+		confirm(c);
+}
+
 static void serve_refresh(struct client *c, struct volume *v)
 {
 	if (v->leadership != LEAD_ACTIVE || v->devices.state != PART_UP) {
@@ -233,6 +252,8 @@ static void serve_client(struct client *c)
 		return;
 	if (c->request.verb == RF_LOCAL_UP)
 		serve_up(c, first);
+	else if (c->request.verb == RF_LOCAL_RESTART)
+		serve_restart(c);
 	else if (c->request.verb == RF_LOCAL_DOWN)
 		serve_down(c, first);
 	else if (c->request.verb == RF_LOCAL_REFRESH)

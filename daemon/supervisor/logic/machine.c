@@ -51,7 +51,7 @@ static void forget_failures(struct machine *m)
 	m->pending.problem = m->last.problem = RF_PROBLEM_NONE;
 }
 
-static void begin_recycle(struct machine *m, enum rf_service_level level)
+void machine_recycle(struct machine *m, enum rf_service_level level)
 {
 	if (level == RF_LEVEL_SERVICE)
 		return;
@@ -69,7 +69,7 @@ void machine_revive(struct machine *m)
 	/* The administrator may have unmounted a filesystem since it was last observed. */
 	m->filesystems.is_outdated |= !m->is_passing;
 	if (m->lost.problem)
-		begin_recycle(m, m->lost.restart_level);
+		machine_recycle(m, m->lost.restart_level);
 	m->needs_start = true;
 	forget_failures(m);
 }
@@ -176,7 +176,7 @@ static void read_orders(const struct step *s)
 		s->a->ends_hold = m->wanted == RF_LEVEL_SERVICE;
 		machine_revive(m);
 		if (o->restart_serial && o->restart_serial != m->restart_serial)
-			begin_recycle(m, RF_LEVEL_ADDRESSES);
+			machine_recycle(m, RF_LEVEL_ADDRESSES);
 	}
 	m->restart_serial = o->restart_serial;
 }
@@ -212,7 +212,7 @@ static void count_failure(const struct step *s, const struct failure *f)
 			   f->is_hopeless || (!m->has_run && !f->is_step);
 	m->restarts += !m->is_exhausted;
 	m->retry_ms = s->now_ms + get_retry_delay(s, f);
-	begin_recycle(m, f->restart_level);
+	machine_recycle(m, f->restart_level);
 }
 
 /* While a unit is stopped on purpose, its administrator may do anything to the rest. */

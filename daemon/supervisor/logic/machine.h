@@ -136,6 +136,8 @@ void machine_on_check(struct machine *m, const struct rf_service *s,
 void machine_on_progress(struct machine *m, long long now_ms);
 /* Starts a service again that has failed or was stopped with systemctl. */
 void machine_revive(struct machine *m);
+/* Stops the service down to a level, from which it then starts again. */
+void machine_recycle(struct machine *m, enum rf_service_level level);
 /* Replaces the wanted level on this host. See RF_LOCAL_UP. */
 void machine_override(struct machine *m, enum rf_service_level level);
 

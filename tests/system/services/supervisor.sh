@@ -111,7 +111,13 @@ generated_units() {
 	expect "the service is not stopped on purpose" service_is '.wanted == "unmounted"'
 	on_leader 'sort /srv/data/log -o /srv/data/log; systemctl start ringfence-data.target; systemctl is-active app'
 	expect_log stop user start
-	on_leader 'systemctl reload ringfence-vol0-device'
+	local unit
+	for unit in vol0-device data-mount data.target; do
+		await_protection
+		on_leader ": >/srv/data/log; systemctl reload ringfence-vol0-device; systemctl restart ringfence-$unit"
+		await_running
+		expect_log stop start
+	done
 	expect_same_leader
 }
 
