@@ -5,23 +5,7 @@
 # Runs the Ansible role on containers that cannot log in to each other. The controller uses ssh and sudo.
 LAB_NAME='ansible'
 . "$(dirname "$0")/../../lib/lab.sh"
-. "$(dirname "$0")/hosts.sh"
-
-# play HOSTS EXPECTED [OPTION...]: run the role. EXPECTED is changed, unchanged or failed.
-play() {
-	local result=unchanged start=$SECONDS
-	ip netns exec "$LAB_TAG-b" ansible-playbook -vv -i "$LAB/inventory" -e "targets=$1" "${@:3}" "$LAB/play.yml" \
-		</dev/null >"$LAB/out" 2>&1 || result=failed
-	[ $result = failed ] || ! grep -q ' changed=[1-9]' "$LAB/out" || result=changed
-	[ $result = "$2" ] || lab_fail "The play is $result instead of $2: $(grep -v '^skipping\|^task path\|^$' "$LAB/out" | tail -n 40)"
-	cat "$LAB/out" >>"$LAB/all-output"
-	read_key a >>"$LAB/keys"
-	say "$* ($((SECONDS - start)) s)"
-}
-
-read_key() {
-	cut -d ' ' -f 2 "$(host_root "$1")/etc/ringfence/key" 2>/dev/null || :
-}
+. "$(dirname "$0")/controller.sh"
 
 # write_play SERVICE-KEYS
 write_play() {
@@ -34,10 +18,11 @@ write_play() {
 		    ringfence_packages: []
 		    ringfence_volumes:
 		      - {name: vol0, data: $DATA, quorum_disks: [$QUORUM], fence: expiry, profile: fast}
+		      - {name: files, data: ${POOL_LUN}data2, quorum_disks: $QUORUM, fence: expiry}
 		    ringfence_pools:
 		      - {name: vms, data: ${POOL_LUN}data1, quorum_disks: [${POOL_LUN}quorum1], fence: expiry, profile: fast, nodes: 4}
 		    ringfence_services:
-		      - {name: data, mounts: [/srv/data], addresses: [10.99.0.20/24], $1}
+		      - {name: data, volume: vol0, mounts: /srv/data, addresses: [10.99.0.20/24], $1}
 	END
 }
 
@@ -45,33 +30,29 @@ is_protected() {
 	wait_until 30 first_line_is "$1" "^data runs on .*$2" || lab_fail "$1: $(first_line "$1")"
 }
 
-lab_needs ansible-playbook git
-hosts_begin a b c
-ip -n "$LAB_TAG-b" address add 10.99.0.254/24 dev br0
-for host in a b c; do
-	rm "$(host_root $host)$ROOT_KEY"
-	on $host usermod -s /bin/sh admin
-	say "$host-in-inventory ansible_host=10.99.0.${NUMBER[$host]}"
-done >"$LAB/inventory"
-cat >>"$LAB/inventory" <<-END
-	[all:vars]
-	ansible_user=admin
-	ansible_port=2222
-	ansible_ssh_private_key_file=$LAB/id
-	ansible_python_interpreter=/usr/bin/python3
-	ansible_ssh_common_args=-o UserKnownHostsFile=/dev/null
-END
-export ANSIBLE_HOME=$LAB/home ANSIBLE_SSH_CONTROL_PATH_DIR=$LAB/control ANSIBLE_HOST_KEY_CHECKING=0 ANSIBLE_PIPELINING=1 \
-	ANSIBLE_SSH_ARGS='-o ControlMaster=auto -o ControlPersist=5s' LC_ALL=C.UTF-8
+lab_needs git
+controller_begin a b c
+# The most verbose output must not contain the key either.
+export ANSIBLE_VERBOSITY=4
 
 # The first plays use the collection of the package, and the others one from a git URL.
 dpkg-deb -x "$LAB_BUILD"/deb/ringfence-ansible_*.deb "$LAB/package"
 export ANSIBLE_COLLECTIONS_PATH=$LAB/package/usr/share/ansible/collections
-write_play 'units: [app]'
+write_play 'units: app'
+# The containers have no array, so this wrapper adds a finding to the plan of `init`.
+on a sh -c 'mkdir -p /usr/local/bin; cat >/usr/local/bin/ringfence; chmod 755 /usr/local/bin/ringfence' <<'END'
+#!/bin/sh
+/usr/bin/ringfence "$@" | sed 's/\\"timing_reasons/\\"array\\": [\\"The array accepts WRITE SAME\\"], &/'
+END
+on a mv /usr/local/sbin/ringfence /usr/local/sbin/aside
 play 'a-*,b-*' changed --check
+expect_output 'vol0: The array accepts WRITE SAME'
+on a sh -c 'rm /usr/local/bin/ringfence; mv /usr/local/sbin/aside /usr/local/sbin/ringfence'
 expect "check mode has created a cluster" [ -z "$(read_key a)" ]
 play 'a-*,b-*' changed
 is_protected a 'when b takes over'
+expect_output 'files: The fence is .expiry'
+expect_output 'vol0: .*no fence rejects stale writes'
 
 mkdir -p "$LAB/repository/tools/integration"
 cp -r "$LAB_ROOT/tools/integration/ansible" "$LAB/repository/tools/integration/"
@@ -83,13 +64,14 @@ play 'a-*,b-*' unchanged
 # The new host comes first, so it must not create a second cluster.
 play 'c-*,a-*,b-*' changed --check
 expect "check mode has added a host" [ -z "$(read_key c)" ]
-play 'c-*,a-*,b-*' changed
+play 'c-*,a-*,b-*' changed --forks 2
 expect_exit 0 on c ringfence is-leader vms
-expect "c lacks the service" test -e "$(host_root c)/etc/systemd/system/ringfence-data.target"
+expect "c lacks the service" test -e "$(host_root c)/etc/ringfence/services/data.conf"
 
 # A mistake in the description must leave the service running.
 write_play 'units: [no-such-unit], mount_options: noatime'
 play all failed
+expect_output no-such-unit
 is_protected a 'takes over'
 write_play 'units: [app], mount_options: noatime'
 play all changed -e ringfence_rotate_key=true
@@ -97,6 +79,56 @@ expect "the new option is not in use" on a findmnt -O noatime /srv/data
 expect "the keys differ" [ "$(read_key a)$(read_key a)" = "$(read_key b)$(read_key c)" ]
 expect "the key is unchanged" [ "$(sort -u "$LAB/keys" | wc -l)" = 2 ]
 play all unchanged --check
+
+# The role sets each key of the service file, and resets those that are no longer given.
+for host in a b c; do
+	on $host sh -ec 'cd /lib/systemd/system; printf "[Timer]\nOnCalendar=daily\n" >dump.timer
+		printf "[Service]\nType=oneshot\nExecStart=true\n" >dump.service; systemctl daemon-reload'
+done
+write_play "units: app, mount_options: noatime, binds: 'www:/srv/www', jobs: dump.timer, interface: eth0, ids: 'user:root:0',
+          check: !unsafe 'test \"{{.State}}\" != \"\"', check_interval: 3s, check_timeout: 4s, check_failures: 5, config_test: 'true',
+          same_files: /etc/hosts, start_timeout: 2min, stop_timeout: 40, restarts: 1, failover: unit, prefer: 'b, a',
+          failback: 'yes', apart: [web]"
+play all changed
+expect_exit 0 on c cat /etc/ringfence/services/data.conf
+for line in 'bind = .*www:/srv/www' 'job = dump.timer' 'interface = eth0' 'id = .*user:root:0' 'check = .*{{.State}}' \
+	'check-interval = 3' 'check-timeout = 4' 'check-failures = 5' 'config-test = true' 'same-files = /etc/hosts' \
+	'start-timeout = 2' 'stop-timeout = 40' 'restarts = 1' 'failover = unit' 'prefer = b' 'failback = yes' 'apart = web'; do
+	expect_output "^$line"
+done
+must 60 "the service runs on its preferred host" runs_app b
+play all unchanged --forks 1
+
+# The role ends its own stop and drain, but not those of an administrator.
+keys='units: app, drop_mount: true'
+write_play "$keys, state: stopped, reason: restore"
+sed -i 's/^b-in-inventory .*/& ringfence_drained=true/' "$LAB/inventory"
+play all changed
+expect_exit 1 on c grep 'prefer\|check' /etc/ringfence/services/data.conf
+expect_exit 0 on a ringfence --json status
+expect "the stop lacks its reason" json_true '.services[0] | .wanted == "stopped" and .reason == "Ansible: restore"' <"$LAB/out"
+expect_exit 0 on b test -e /var/lib/ringfence/drained
+play all unchanged
+write_play "$keys, state: running"
+sed -i s/drained=true/drained=false/ "$LAB/inventory"
+play all changed --check
+expect_exit 1 eval 'runs_app a || runs_app b || runs_app c'
+play all changed
+is_protected a 'takes over'
+expect_exit 1 on b test -e /var/lib/ringfence/drained
+expect_exit 0 on b ringfence drain --reason firmware
+expect_exit 0 on c ringfence stop data --reason audit
+play all unchanged
+expect_output 'data stays stopped.*audit'
+expect_output 'stays drained.*firmware'
+expect_exit 1 eval 'runs_app a || runs_app b || runs_app c'
+expect_exit 0 on b ringfence admit
+expect_exit 0 on c ringfence start data
+
+# Without a terminal, this sudo refuses to run, so the messages must travel in a module.
+say 'Defaults requiretty' >>"$(host_root b)/etc/sudoers.d/admin"
+ANSIBLE_PIPELINING=0 play all unchanged
+sed -i /requiretty/d "$(host_root b)/etc/sudoers.d/admin"
 
 expect_exit 0 on a sh -c 'grep ^[a-z] /etc/sos/extras.d/ringfence | sh -e'
 expect "sosreport lacks the slots of an area" [ "$(grep -c '^NODE.*SEQ' "$LAB/out")" = 2 ]
@@ -106,4 +138,4 @@ play all changed -e ringfence_cluster_present=false
 expect "a key remains" [ -z "$(read_key a)$(read_key b)$(read_key c)" ]
 play all unchanged -e ringfence_cluster_present=false
 ! grep -Ff "$LAB/keys" "$LAB/all-output" || lab_fail "The output contains a cluster key."
-say "the role creates, repeats, extends, changes, rotates and removes"
+say "the role creates, repeats, extends, changes, stops, drains, rotates and removes"

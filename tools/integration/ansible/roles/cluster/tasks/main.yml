@@ -3,11 +3,6 @@
 - name: Prepare the hosts and run the commands
   any_errors_fatal: true
   block:
-    - name: Gather the host names
-      ansible.builtin.setup:
-        gather_subset: [min]
-      when: ansible_facts.nodename is not defined or ansible_facts.pkg_mgr is not defined
-
     - name: Check that the play has all hosts
       ansible.builtin.assert:
         that: ansible_play_batch | sort == __ringfence_hosts | sort
@@ -15,36 +10,49 @@
         quiet: true
 
     - name: Install the packages
-      ansible.builtin.include_tasks: packages.yml
+      ansible.builtin.import_tasks: packages.yml
       when: ringfence_cluster_present | bool
 
-    - name: Find the members
-      ansible.builtin.stat:
-        path: /etc/ringfence/ringfence.conf
-        get_checksum: false
-        get_mime: false
-      register: __ringfence_config
-
-    - name: Find the command, which check mode does not install
-      ansible.builtin.command: sh -c 'command -v ringfence'
-      register: __ringfence_program
+    # ringfence knows each host by the output of hostname(1). Check mode does not install the command.
+    - name: Examine the hosts
+      ansible.builtin.shell: |
+        uname -n
+        test -e /etc/ringfence/ringfence.conf && echo member || echo none
+        command -v ringfence || echo none
+        cat /proc/sys/kernel/random/uuid
+        head -n 1 /var/lib/ringfence/drained 2>/dev/null || :
+      register: __ringfence_probe
       check_mode: false
       changed_when: false
-      failed_when: false
+
+    - name: Describe the hosts
+      ansible.builtin.set_fact:
+        __ringfence_host:
+          name: "{{ __ringfence_probe.stdout_lines[0] }}"
+          is_member: "{{ __ringfence_probe.stdout_lines[1] == 'member' }}"
+          has_program: "{{ __ringfence_probe.stdout_lines[2] != 'none' }}"
+          run_id: "{{ __ringfence_probe.stdout_lines[3] }}"
+          drain: "{{ __ringfence_probe.stdout_lines[4] | default('') }}"
+          address: "{{ ringfence_address | default('') }}"
+          is_drained: "{{ ringfence_drained | default('') }}"
 
     - name: Open the firewall
-      ansible.builtin.include_tasks: firewall.yml
+      ansible.builtin.import_tasks: firewall.yml
       when: ringfence_manage_firewall | bool and ringfence_cluster_present | bool
 
-    - name: Create or extend the cluster
-      ansible.builtin.include_tasks: cluster.yml
-      when: ringfence_cluster_present | bool and inventory_hostname == __ringfence_first
+    - name: Run the commands
+      ansible.builtin.import_tasks: round.yml
 
-    - name: Remove the cluster
-      ansible.builtin.include_tasks: command.yml
-      vars:
-        __ringfence_argv: [remove, --yes, --, "{{ ringfence_cluster_name }}"]
-      when: not ringfence_cluster_present | bool and [inventory_hostname] == __ringfence_members[:1]
+    - name: Continue the commands
+      ansible.builtin.include_tasks: relay.yml
+      when: not __ringfence_report
+
+    - name: Show the results of the commands and of the array test
+      ansible.builtin.debug:
+        msg: "{{ __ringfence_report.lines }}"
+      changed_when: __ringfence_report.has_changed
+      failed_when: __ringfence_report.has_failed
+      when: inventory_hostname == __ringfence_hosts[0]
 
     - name: Close the firewall
       ansible.builtin.include_tasks: firewall.yml

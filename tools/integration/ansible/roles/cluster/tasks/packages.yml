@@ -4,7 +4,7 @@
   ansible.builtin.package:
     name: "{{ ringfence_packages }}"
     state: present
-  when: ringfence_packages | length > 0 and ringfence_package_files | length == 0
+  when: ringfence_packages | length > 0 and __ringfence_package_files | length == 0
 
 - name: Copy the package files
   ansible.builtin.copy:
@@ -12,14 +12,19 @@
     dest: /var/cache/ringfence/
     mode: "0644"
     directory_mode: "0755"
-  loop: "{{ ringfence_package_files }}"
+  loop: "{{ __ringfence_package_files }}"
   register: __ringfence_copies
 
 - name: Install the package files
   vars:
-    __ringfence_files: "{{ ringfence_package_files | map('basename') | map('regex_replace', '^', '/var/cache/ringfence/') | list }}"
-  when: ringfence_package_files | length > 0 and not (ansible_check_mode and __ringfence_copies is changed)
+    __ringfence_files: "{{ __ringfence_package_files | map('basename') | map('regex_replace', '^', '/var/cache/ringfence/') | list }}"
+  when: __ringfence_package_files | length > 0 and not (ansible_check_mode and __ringfence_copies is changed)
   block:
+    - name: Find the package manager
+      ansible.builtin.setup:
+        gather_subset: ["!all", "!min", pkg_mgr]
+      when: ansible_facts.pkg_mgr is not defined
+
     - name: Install the Debian packages
       ansible.builtin.apt:
         deb: "{{ item }}"

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Ansible has no loop with a condition over several tasks. Each level of this recursion delivers eight messages,
-# because the depth is limited.
+# With more hosts than forks, the commands need several rounds. Ansible has no loop with a condition over several
+# hosts. Each level of this recursion runs up to 8 rounds, because the depth is limited.
 ---
-- name: Deliver up to eight messages
-  ansible.builtin.include_tasks: deliver.yml
+- name: Run further rounds
+  ansible.builtin.include_tasks: round.yml
   loop: "{{ range(8) | list }}"
   loop_control:
-    loop_var: __ringfence_hop
+    loop_var: __ringfence_round
 
-- name: Deliver further messages
+- name: Run the remaining rounds
   ansible.builtin.include_tasks: relay.yml
-  when: __ringfence_message.host is defined
+  when: not __ringfence_report

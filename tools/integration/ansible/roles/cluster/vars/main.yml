@@ -1,17 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 ---
 __ringfence_hosts: "{{ ansible_play_hosts_all }}"
-__ringfence_members: >-
-  {{ __ringfence_hosts | map('extract', hostvars) | selectattr('__ringfence_config.stat.exists')
-     | map(attribute='inventory_hostname') | list }}
-# This host runs the commands that concern the whole cluster.
-__ringfence_first: "{{ (__ringfence_members + __ringfence_hosts) | first }}"
-# ringfence knows each host by the output of hostname(1). The list has the order of __ringfence_hosts.
-__ringfence_names: "{{ __ringfence_hosts | map('extract', hostvars, ['ansible_facts', 'nodename']) | list }}"
-__ringfence_name_of: "{{ dict(__ringfence_hosts | zip(__ringfence_names)) }}"
-__ringfence_host_of: >-
-  {{ dict(__ringfence_names | map('lower') | map('regex_replace', '[.].*', '') | zip(__ringfence_hosts))
-     | combine(dict(__ringfence_names | map('lower') | zip(__ringfence_hosts))) }}
-__ringfence_sections: >-
-  {{ ringfence_volumes | map('combine', {'kind': 'volume'}) | list
-     + ringfence_pools | map('combine', {'kind': 'pool'}) | list }}
+# The last worker of a round has the report if the commands have ended. Otherwise this list is empty.
+__ringfence_reports: "{{ __ringfence_hosts | map('extract', hostvars, ['__ringfence_relay', 'report']) | select | list }}"
+__ringfence_report: "{{ __ringfence_reports[0] if __ringfence_reports else {} }}"
+__ringfence_package_files: >-
+  {{ ringfence_package_files.split(',') | map('trim') | select | list if ringfence_package_files is string
+     else ringfence_package_files }}
