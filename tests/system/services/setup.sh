@@ -98,8 +98,8 @@ first_start() {
 	expect_exit 1 on "$HOST" systemctl start ringfence-app.target
 	must 10 "the status says what is missing" status_says "$HOST" 'No filesystem'
 	expect "the application has started" [ "$(on "$HOST" systemctl show -P InactiveExitTimestampMonotonic app)" = 0 ]
-	expect_exit 0 on "$HOST" sh -ec 'systemctl start ringfence-vol0-device; mkfs.xfs -q /dev/ringfence/vol0/1
-		systemctl start ringfence-app.target; echo kept | dd of=/srv/app/kept conv=fsync'
+	expect_exit 0 on "$HOST" sh -ec 'ringfence stop app --unmount; systemctl start ringfence-vol0-device
+		mkfs.xfs -q /dev/ringfence/vol0/1; systemctl start ringfence-app.target; echo kept | dd of=/srv/app/kept conv=fsync'
 }
 
 runs_on() {

@@ -93,7 +93,7 @@ detached_unit() {
 
 # Only the standby has the directory, with the owner and the mode that the service needs.
 owner_and_older_kernel() {
-	each 'useradd -r -u 432 -U app; rmdir /srv/data'
+	each 'useradd -r -u 432 -U app; rm -df /srv/data'
 	unit app.service [Service] User=app 'ExecStartPre=touch /srv/data/lock' 'ExecStart=sleep infinity'
 	expect_exit 0 on "$OTHER" sh -ec 'install -d -o app -g app -m 2750 /srv/data
 		echo 5.4.0-old >/run/osrelease; mount --bind /run/osrelease /proc/sys/kernel/osrelease'
@@ -106,7 +106,7 @@ owner_and_older_kernel() {
 	expect "the root has another owner" [ "$(on "$HOST" stat -c '%U:%G %a' /srv/data)" = 'app:app 2750' ]
 	expect_exit 0 on "$OTHER" umount /proc/sys/kernel/osrelease
 	remove
-	each 'rmdir /srv/data || :'
+	each 'rm -df /srv/data'
 	on_lun "$erase"
 	setup 0 'owner app:app' "${data[@]}"
 	remove

@@ -183,22 +183,35 @@ static int examine_activator_unit(struct setup *s, const char *name, struct rf_b
 
 /* ---- The units that depend on a member or on a mount ---- */
 
-/* Returns a member or a directory without which a unit cannot run, or NULL. */
-static const char *find_requirement(const struct setup *s, struct rf_bus_object *o)
+/* Holds for each member the units that systemd stops with it. */
+static char **dependents[RF_SERVICE_UNITS_MAX][4];
+
+static int load_dependents(const struct rf_service *w, unsigned member)
 {
-	static const char *const relations[] = {"Unit.Requires", "Unit.BindsTo",
-						"Unit.Requisite", "Unit.PartOf"};
+	static const char *const relations[] = {"Unit.RequiredBy", "Unit.BoundBy",
+						"Unit.RequisiteOf", "Unit.ConsistsOf"};
+	struct rf_bus_object o = systemd_open_unit(w->unit[member]);
+
+	for (size_t i = 0; i < sizeof(relations) / sizeof(*relations); i++) {
+		rf_bus_free_list(dependents[member][i]);
+		dependents[member][i] = rf_bus_get_list(&o, relations[i]);
+	}
+	return systemd_close_unit(&o, w->unit[member]);
+}
+
+/* Returns one of the first `members` units, or a directory, without which a unit cannot run. */
+static const char *find_requirement(const struct setup *s, unsigned members, const char *name,
+				    struct rf_bus_object *o)
+{
 	const struct rf_service *w = &s->wanted;
 	const char *found = NULL, *directory;
 	char **list;
 
-	for (size_t i = 0; !found && i < sizeof(relations) / sizeof(*relations); i++) {
-		list = rf_bus_get_list(o, relations[i]);
-		for (unsigned k = 0; !found && k < w->units; k++)
-			found = rf_bus_list_has(list, w->unit[k]) ? w->unit[k] : NULL;
-		rf_bus_free_list(list);
-	}
-	list = found ? NULL : rf_bus_get_list(o, "Unit.RequiresMountsFor");
+	for (unsigned k = 0; k < members; k++)
+		for (size_t i = 0; i < sizeof(*dependents) / sizeof(**dependents); i++)
+			if (rf_bus_list_has(dependents[k][i], name))
+				return w->unit[k];
+	list = w->mounts ? rf_bus_get_list(o, "Unit.RequiresMountsFor") : NULL;
 	for (char **path = list; !found && path && *path; path++)
 		for (unsigned k = 0; !found && (directory = rf_service_directory(w, k)); k++)
 			found = rf_path_is_within(*path, directory) ? directory : NULL;
@@ -238,9 +251,10 @@ static bool is_in_other_service(const struct setup *s, const struct rf_service_l
 
 /* systemd stops a unit with the units that it requires, and nothing would start it again. */
 static int examine_outside_unit(struct setup *s, const struct rf_service_list *all,
-				const char *name, struct rf_bus_object *o, bool warns)
+				const char *name, struct rf_bus_object *o, const char *needed,
+				bool warns)
 {
-	const char *needed = find_requirement(s, o), *unit;
+	const char *unit;
 	const char *named = needed || !warns ? NULL : find_named_directory(s, o);
 	char timer[PATH_MAX];
 	int rc;
@@ -281,11 +295,14 @@ static int add_dependent_units(struct setup *s, bool warns)
 {
 	struct rf_bus_object o = systemd_open_unit("-.slice");
 	const char *own_path = o.path;
+	const unsigned members = s->wanted.units;
 	char error[RF_SERVICE_ERROR_BYTES], *path;
 	struct unit_names names = {0};
 	struct rf_service_list all;
 	int rc = rf_service_load_all(&all, 0, error) ? fail(RF_EXIT_IO, "%s", error) : 0;
 
+	for (unsigned i = 0; !rc && i < members; i++)
+		rc = load_dependents(&s->wanted, i);
 	o.has_failed = o.has_failed || rf_bus_list_units(o.bus, (char *[]){"*.service", NULL},
 							 true, collect_unit_name, &names) < 0;
 	for (const char *name = NULL;
@@ -295,7 +312,8 @@ static int add_dependent_units(struct setup *s, bool warns)
 		if (sd_bus_path_encode(RF_SYSTEMD_PATH "/unit", name, &path) < 0)
 			check_alloc(NULL);
 		o.path = path;
-		rc = examine_outside_unit(s, &all, name, &o, warns);
+		rc = examine_outside_unit(s, &all, name, &o,
+					  find_requirement(s, members, name, &o), warns);
 		free(path);
 	}
 	o.path = own_path;
@@ -366,5 +384,6 @@ int setup_add_members(struct setup *s, bool warns)
 		}
 		rc = rc ?: add_dependent_units(s, false);
 	} while (!rc && examined < w->units);
-	return rc || !warns ? rc : add_dependent_units(s, true);
+	/* The search for a name reads all properties of all units, so it is not repeated. */
+	return rc || !warns || s->installed.mounts ? rc : add_dependent_units(s, true);
 }
