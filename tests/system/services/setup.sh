@@ -125,8 +125,8 @@ moves() {
 	hand_to "$OTHER"
 	runs_on "$OTHER"
 	must 10 "both addresses are announced" announced "$OTHER"
-	must 20 "the program is killed, the mount hangs" status_says "$HOST" 'stopping: .*mount.service.*namespace'
-	must 30 "the leader knows of the mount" status_says "$OTHER" 'has not stopped the services'
+	must 20 "the program is killed, the mount hangs" status_says "$HOST" 'not yet stopped app.*mount namespace'
+	must 30 "the leader knows of the mount" status_says "$OTHER" 'has not.* stopped'
 	expect_exit 75 on "$OTHER" ringfence handover "$LAB_VOLUME" --timeout 0
 	# The host must not take the volume even when it has no leader.
 	expect_exit 0 on "$OTHER" systemctl stop ringfenced
@@ -140,10 +140,10 @@ moves() {
 
 # A failover would race with the manual restart of the devices.
 server_restarts() {
-	setup 0 '^keep' "${app[@]}" --failover network
+	setup 0 '^write' "${app[@]}" --failover network
 	lab_stop_process "$LAB_TARGET"
 	lab_target
-	expect_exit 0 on "$HOST" systemctl restart ringfence-vol0-device
+	expect_exit 0 on "$HOST" sh -ec 'systemctl restart ringfence-vol0-device; ringfence start app'
 	runs_on "$HOST"
 	expect_exit 0 on "$HOST" dd if=/dev/zero of=/srv/app/again count=1 conv=fsync
 }
@@ -180,7 +180,7 @@ changes() {
 	setup 0 '^keep' "${app[@]}"
 	on "$HOST" sed -i '1i # mine' /etc/ringfence/services/app.conf
 	setup 0 'no default gateway' service app --failover all
-	expect_output 'failover = the default (was network)'
+	expect_output 'failover = the default \(was network'
 	setup 0 'gateway 192.0.2.100 replies' service app --gateway 192.0.2.100 --set restarts=1
 	setup 0 '^keep' service app --unit app --restart
 	has_line '# mine'

@@ -36,7 +36,12 @@ on_lun() {
 	setup 0 . --remove scratch
 }
 
-erase='dd if=/dev/zero of=$d bs=1M count=$(($(blockdev --getsize64 $d) >> 20)) conv=fsync status=none'
+# This script zeroes the places at which --mkfs looks for data.
+erase='python3 -c "import os, sys
+fd = os.open(sys.argv[1], os.O_RDWR)
+size = os.lseek(fd, 0, os.SEEK_END)
+for at, length in [(0, 2 << 20), (size - (2 << 20), 2 << 20)] + [(size // 32 * i, 1 << 16) for i in range(32)]:
+    os.pwrite(fd, bytes(length), at)" $d'
 
 remove() {
 	setup 0 . --remove data --restart
@@ -144,7 +149,7 @@ dependent_units() {
 	unit index.timer "${timer[@]}"
 	each 'systemctl enable --now web index.timer'
 	expect_exit 0 on "$OTHER" systemctl enable --now backup.timer
-	on_leader 'echo order >/var/uploads/file; echo main >/srv/data/file'
+	on_leader 'mkdir -p /var/uploads; echo order >/var/uploads/file; echo main >/srv/data/file'
 	setup 0 'web.service requires app.service, so' "${data[@]}" --bind uploads:/var/uploads --copy --unit dump.timer --unit dump
 	expect_output "On machine$OTHER, backup.timer belongs to the service"
 	expect_output 'index.service names /srv/data, but does not move'

@@ -52,6 +52,18 @@ static int request_level(enum rf_local_verb verb, enum rf_service_level level, c
 	return reply.code ? fail((int)reply.code, "%s", reply.text) : 0;
 }
 
+/* A supervisor that does not run reads the files when it starts. */
+static void reload_supervisor(void)
+{
+	const int fd = rf_local_request_send(RF_LOCAL_RELOAD, RF_LEVEL_NONE, "");
+	struct rf_local_reply reply;
+
+	if (fd < 0)
+		return;
+	rf_local_request_receive(fd, CONNECT_MS, &reply);
+	close(fd);
+}
+
 static int hold_service(const struct setup *s)
 {
 	snprintf(hold_path, sizeof(hold_path), RF_SERVICES_RUN_DIR "/%s", s->name);
@@ -70,11 +82,23 @@ static int hold_service(const struct setup *s)
 	return 0;
 }
 
+/* Without the hold, the supervisor would report the stop as a failure. */
+static int unmount_service(const struct setup *s)
+{
+	const int rc = hold_service(s);
+
+	if (rc || (!s->is_running && !s->is_mounted))
+		return rc;
+	return request_level(RF_LOCAL_DOWN, RF_LEVEL_MOUNTS, s->name);
+}
+
 /* With `is_kept`, the service stays stopped until `ringfence start` or the next leadership. */
 static void release_service(bool is_kept)
 {
 	if (hold_fd < 0)
 		return;
+	/* The supervisor would otherwise start the previous definition. */
+	reload_supervisor();
 	if (!is_kept)
 		unlink(hold_path);
 	close(hold_fd);
@@ -224,10 +248,10 @@ int setup_install_service(struct setup *s, struct setup_outcome *outcome)
 			    "--replace-local instead.",
 			    s->wanted.volume, s->wanted.volume, s->config.node);
 	s->copies &= has_storage_work;
-	if (has_storage_work && (s->is_mounted || s->is_running))
-		rc = request_level(RF_LOCAL_DOWN, RF_LEVEL_MOUNTS, s->name);
 	/* The supervisor would adopt a new unit that runs on local data. */
-	rc = rc ?: stays_up ? stop_units(s, false) : hold_service(s);
+	rc = stays_up           ? stop_units(s, false)
+	     : has_storage_work ? unmount_service(s)
+				: hold_service(s);
 	rc = rc ?: originals_mark_current(s) ?: store_service(s, s->text);
 	if (!rc && has_storage_work)
 		rc = prepare_storage(s);
@@ -251,17 +275,12 @@ int setup_install_service(struct setup *s, struct setup_outcome *outcome)
 
 int setup_remove_service(struct setup *s)
 {
-	char text[PATH_MAX];
-	int rc = s->is_running || s->is_mounted
-			 ? request_level(RF_LOCAL_DOWN, RF_LEVEL_MOUNTS, s->name)
-			 : 0;
+	const int rc = unmount_service(s) ?: store_service(s, NULL);
 
-	rc = rc ?: store_service(s, NULL);
+	release_service(false);
 	if (rc)
 		return rc;
 	originals_forget_marks(&s->installed, NULL);
-	snprintf(text, sizeof(text), RF_SERVICES_RUN_DIR "/%s/" RF_SERVICE_HOLD_FILE, s->name);
-	unlink(text);
 	for (unsigned i = 0; i < s->installed.units; i++)
 		note("%s no longer depends on this host being the leader of volume %s, so "
 		     "nothing prevents it from running on several hosts at once. Make sure "

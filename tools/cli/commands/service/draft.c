@@ -238,7 +238,7 @@ void setup_note_changes(const struct setup *s)
 		} else if (is_key_changed(k, s)) {
 			format_values(k, &s->installed, before);
 			note("  %s = %s (was %s)", k->name, *after ? after : "the default",
-			     *before ? before : "not set");
+			     *before ? before : "the default");
 		} else if (*after) {
 			note("  %s = %s", k->name, after);
 		}
