@@ -438,16 +438,19 @@ static int run_verify_step(struct json_object *doc, struct json_object *request)
 	return failover_verify_services(json_object_object_get(request, "services"));
 }
 
-/* Limits the pause of a standby. It returns when no service has been moving for ABSTAIN_S. */
+/* Limits the pause of a standby. It returns when no service has been interrupted for ABSTAIN_S.
+ */
 static int run_abstain_step(void)
 {
 	int rc = 0;
 
 	for (unsigned idle_s = 0; !rc && idle_s < ABSTAIN_S; idle_s++) {
-		for_each_volume (v)
-			if (!strcmp(status_find_value(v->object, "service_state")->text,
-				    "moving"))
+		for_each_volume (v) {
+			const char *state = status_find_value(v->object, "service_state")->text;
+
+			if (!strcmp(state, "moving") || !strcmp(state, "down"))
 				idle_s = 0;
+		}
 		tool_sleep_ms(1000);
 		control_status_free(&local.status);
 		rc = control_get_status(&local.status);

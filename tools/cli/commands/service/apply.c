@@ -231,7 +231,7 @@ static bool needs_storage(const struct setup *s, const struct setup_outcome *out
 	if (!outcome->is_leader || !s->wanted.mounts)
 		return false;
 	if (s->mkfs || s->copies)
-		return is_changed || (!s->is_mounted && !outcome->is_stopped);
+		return is_changed || (!s->is_mounted && (s->copies || !outcome->is_stopped));
 	return is_changed && !s->skips_start;
 }
 

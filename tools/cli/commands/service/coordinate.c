@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "daemon/lib/sys/clock.h"
-#include "setup.h"
+#include "originals.h"
 #include "tools/cli/lib/service/all_hosts.h"
 #include "tools/cli/lib/service/await.h"
 #include "tools/cli/lib/service/request.h"
@@ -186,8 +186,9 @@ static bool is_data_on_volume(const struct setup *s)
 	bool is_in_use = false;
 
 	for (uint32_t i = 0; i < hosts.count; i++)
-		is_in_use |= json_row_flag(get_survey(i), "in_use") ||
-			     json_row_flag(check[i].json, "stopped");
+		is_in_use |=
+			json_row_flag(get_survey(i), "in_use") ||
+			(json_row_flag(check[i].json, "stopped") && !originals_are_current(s));
 	for (unsigned i = 0; i < s->wanted.mounts; i++)
 		is_in_use &= setup_has_directory(&s->installed, s->wanted.mount[i].path);
 	return is_in_use;

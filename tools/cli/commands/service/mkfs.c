@@ -92,19 +92,18 @@ static int refuse_device(const struct setup *s, const char *device, const char *
 			"%s belongs to an LVM volume group. Add --vg GROUP, and use --mount "
 			"LV:PATH.",
 			device);
-	if (!strcmp(type, "xfs") || !strcmp(type, "ext4"))
-		return fail(
-			RF_EXIT_UNSAFE,
-			"%s already contains %s, so no filesystem was created. To use the "
-			"existing filesystem, omit --mkfs. To erase the data, run mkfs.%s on "
-			"this device yourself.",
-			device, type, s->mkfs);
 	return fail(
 		RF_EXIT_UNSAFE,
-		"%s already contains %s, but only ext4 and xfs are supported. Copy any data "
-		"that you need, and run mkfs.%s on this device yourself. A new disk in a "
-		"cloud can contain random data.",
-		device, type, s->mkfs ?: "xfs");
+		"%s already contains %s, so no filesystem was created. %s To erase the data, "
+		"repeat the command with --no-start and without --mkfs and --copy, run "
+		"`systemctl start ringfence-%s-device`, and run mkfs.%s on this device "
+		"yourself.",
+		device, type,
+		!strcmp(type, "xfs") || !strcmp(type, "ext4")
+			? "To use the existing filesystem, omit --mkfs."
+			: "Only ext4 and xfs can be mounted. A new disk in a cloud can contain "
+			  "random data.",
+		s->wanted.volume, s->mkfs ?: "xfs");
 }
 
 static int check_device(const struct setup *s, const char *device, bool *is_blank)

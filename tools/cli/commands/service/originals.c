@@ -99,6 +99,16 @@ int originals_mark_current(const struct setup *s)
 	return 0;
 }
 
+bool originals_are_current(const struct setup *s)
+{
+	char path[PATH_MAX];
+
+	for (unsigned i = 0; i < s->installed.mounts; i++)
+		if (!access(format_marker_path(s->installed.mount[i].path, path), F_OK))
+			return true;
+	return false;
+}
+
 void originals_forget_marks(const struct rf_service *service, const struct rf_service *except)
 {
 	char path[PATH_MAX], error[RF_SERVICE_ERROR_BYTES];

@@ -205,6 +205,13 @@ static int check_changes(const struct setup *s)
 				    "%s would not be mounted, so the units could use old local "
 				    "files. Keep that mount, or add --drop-mount.",
 				    directory);
+	/* The leaders of the two volumes would both run the service for a moment. */
+	if (s->is_running && !s->is_removal && strcmp(s->installed.volume, s->wanted.volume))
+		return fail(RF_EXIT_NO,
+			    "Service %s is active, and cannot change its volume. Run "
+			    "`ringfence stop "
+			    "%s --unmount` first.",
+			    s->name, s->name);
 	if (!s->is_running || s->may_restart || (!key && !s->is_removal))
 		return 0;
 	return fail(RF_EXIT_NO,
