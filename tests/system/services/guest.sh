@@ -143,14 +143,14 @@ part_reservation() {
 	truncate -s 1M /srv/files/image
 	held=$(losetup --find --show /srv/files/image)
 	cut_off /srv/files
-	check "status names the mount that hangs" soon says 'stopping: ringfence-files-mount.*loop device'
+	check "status names the mount that hangs" soon says 'service files: .*loop device'
 	check "it cannot write" not dd if=/dev/zero of=/srv/files/late count=1 conv=fsync
 	losetup --detach "$held"
 	cleans_up
 	comes_back /srv/files
 }
 
-# The daemon hangs, so no hook runs. The lease is 10 s, and systemd would end the daemon after 20 s.
+# The daemon hangs, so it reports no end. The lease is 10 s, and systemd would end the daemon after 20 s.
 part_expiry() {
 	local daemon
 	area "device = $(disk 1)" 'fence = expiry'
@@ -164,29 +164,6 @@ part_expiry() {
 	cleans_up
 	kill -CONT "$daemon"
 	comes_back /srv/files
-}
-
-# On the gate of the stock kernel. A client keeps a file open and locked.
-part_nfs() {
-	area "device = $(disk 1)" 'fence = gate' 'gate-flight = warn'
-	lead
-	check "the example" bash -e /mnt/lab/nfs
-	check "it starts" sh -ec 'systemctl start ringfence-vol0-device; mkfs.ext4 -q /dev/ringfence/vol0/1
-		systemctl start ringfence-nfs-mount; mkdir -m 777 /srv/nfs/export; systemctl start ringfence-nfs.target'
-	check "a client mounts" timeout 180 nsenter --net=/run/netns/client \
-		mount -t nfs4 -o X-mount.mkdir,timeo=20 192.0.2.21:/ /tmp/client
-	exec 7>>/tmp/client/file
-	check "locks and writes" sh -ec 'flock 7; echo before | dd conv=fsync >&7'
-	check "the leadership ends" resign
-	check "all is taken down" soon not test -d /dev/ringfence/vol0
-	check "the server has ended" not pgrep -x nfsd
-	comes_back
-	check "the client goes on with its lock" timeout -s KILL 180 sh -c 'echo after | dd conv=fsync >&7'
-	check "both lines are there" [ "$(xargs </srv/nfs/export/file)" = "before after" ]
-	check "the rehearsal raises no alarm" not says rehearsal-fails
-	check "its record is on the volume" test -s /srv/nfs/clients/main.sqlite
-	exec 7>&-
-	umount /tmp/client
 }
 
 zfs_host() {
@@ -226,8 +203,8 @@ part_zfs_again() {
 tidy() {
 	local service
 	check "an orderly stop" timeout 180 systemctl stop ringfence-leader@vol0.target ringfenced
-	for service in /etc/ringfence/services/*; do
-		[ ! -e "$service" ] || check "removed" ringfence setup --remove "${service##*/}"
+	for service in /etc/ringfence/services/*.conf; do
+		[ ! -e "$service" ] || check "removed" ringfence setup --remove "$(basename "$service" .conf)"
 	done
 	ringfence -q detach vol0 >/dev/null 2>&1
 }
@@ -238,7 +215,7 @@ ip link add eth0 up type veth peer name eth0 netns client
 ip address add 192.0.2.1/24 dev eth0
 printf '%s\n' 'address add 192.0.2.100/24 dev eth0' 'link set eth0 up' 'link set lo up' | ip -n client -batch -
 ringfence -q keygen /etc/ringfence/key
-[ $# -gt 0 ] || set -- target reservation expiry nfs gate
+[ $# -gt 0 ] || set -- target reservation expiry gate
 for part; do
 	("part_$part")
 	(tidy)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 1800
 # tests/system/services/vm.sh [PART...]: test the recipes of ringfence-services(7) that need a
-# kernel with device-mapper, nbd and nfsd.
+# kernel with device-mapper and nbd.
 #
 # A virtual machine boots an overlay of this system, with systemd and udev, and runs guest.sh.
 # tgtd acts as the array.
@@ -23,13 +23,13 @@ system() {
 	for name in ldconfig systemd-journal-{flush,catalog-update} systemd-{hwdb-update,firstboot,sysusers,random-seed}; do
 		ln -sf /dev/null "$MACHINE/etc/systemd/system/$name.service"
 	done
-	find "$MACHINE/lib/systemd/system-generators" ! -type d ! -name systemd-fstab-generator ! -name 'nfs-*' ! -name 'rpc-*' -delete
+	find "$MACHINE/lib/systemd/system-generators" ! -type d ! -name systemd-fstab-generator ! -name 'ringfence*' -delete
 	systemd-id128 new >"$MACHINE/etc/machine-id"
 	mkdir -p "$MACHINE/lib/modules/$release"
 	mount --bind -o ro "$modules" "$MACHINE/lib/modules/$release"
 	LAB_MOUNTS+=("$MACHINE/lib/modules/$release")
 	cp tests/system/services/guest.sh "$gate" "$MACHINE/mnt/lab/"
-	for name in plain lvm nfs zfs-hosts zfs-once; do
+	for name in plain lvm zfs-hosts zfs-once; do
 		tests/system/manual/example man/ringfence-services.7.md $name >"$MACHINE/mnt/lab/$name" || exit
 	done
 	printf '%s\n' 'tmp /tmp tmpfs' 'tmp /var/tmp tmpfs' >"$MACHINE/etc/fstab"
@@ -62,7 +62,7 @@ zfs_boots() {
 	boot zfs_again
 }
 
-disks_begin tgtd nbd-client vgchange mkfs.xfs exportfs arping
+disks_begin tgtd nbd-client vgchange mkfs.xfs
 vm_begin "$series"
 vm=$VM_HOME/$series
 gate=$(vm_build_gate) || exit
