@@ -118,23 +118,30 @@ is_unprotected() {
 	[ $? = 2 ] && grep -qF 'CRITICAL: app is DOWN. NOT protected: ' "$LAB/out"
 }
 
+set_failover() {
+	local n
+	for n in "$OTHER" "$HOST"; do
+		expect_exit 0 on "$n" sed -i "s/^failover = .*/failover = $1/" /etc/ringfence/services/app.conf
+	done
+}
+
 # fails_over COMMAND PATTERN: cause a fault, check the verdict, and then allow the failover.
 fails_over() {
 	await_protection
 	on_leader "$1"
 	must 30 "the standby reports the result of $1" is_unprotected
-	on_leader "${app[*]} --failover unit"
+	set_failover unit
 	HOST=$OTHER OTHER=$((3 - OTHER))
 	must 60 "the service fails over" status_says "$HOST" 'service app: running'
 	expect_exit 0 on "$OTHER" sh -c "journalctl -u ringfenced | grep 'cause=unhealthy.*$2'"
 	HOST=$OTHER expect "the previous leader has kept an address" has_addresses 0
 }
 
-# The second fault cannot be repaired, because no interface is left in the network of the address.
+# The supervisor cannot repair these faults.
 failovers() {
 	fails_over 'umount --lazy /srv/app; mount -t tmpfs -o ro cover /srv' 'mount point /srv/app'
-	expect_exit 0 on "$OTHER" sh -ec "umount /srv; ${app[*]} --failover none"
-	on_leader "${app[*]} --failover none"
+	expect_exit 0 on "$OTHER" umount /srv
+	set_failover none
 	fails_over 'ip address flush dev eth0 to 192.0.2.0/24' 'network of 192.0.2.20'
 }
 
