@@ -7,7 +7,7 @@
 . "$(dirname "$0")/../lib/steps.sh"
 
 export LAB_FENCE=expiry
-lab_begin 2 --quorum survivors --grace 1s
+lab_begin 2 --quorum survivors --grace 1s --lease 4s --in-flight 4s
 lab_disk data 8
 LAB_DATA=$LAB_DEV
 STEP_KEYS=(unit=app)

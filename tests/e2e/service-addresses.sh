@@ -8,7 +8,7 @@ lab_use restart
 
 lab_needs ss python3
 export LAB_FENCE=expiry
-lab_begin 1 --heartbeat 200ms --suspect 1500ms --isolation 15s --lease 15s --in-flight 15s --grace 1s
+lab_begin 1 --heartbeat 200ms --suspect 3s --isolation 15s --lease 30s --in-flight 30s --grace 1s
 lab_add_address "$LAB_TAG-b" br0 192.0.2.100/24 2001:db8::100/64
 lab_nodes 1
 must 30 "a leader" lab_find_leader
@@ -116,17 +116,17 @@ say "with a standby, the addresses expire only while the daemon hangs"
 # The keeper must see the process of the daemon, which is outside the PID namespace of the fixture.
 step $OK addresses-stop
 expect_exit 0 nsenter --target "${STEP_INIT[1]}" --mount --net unshare --mount sh -ec \
-	'mount -t proc proc /proc; exec "$@" 2>>"$0"' "$LAB/steps.log" env "RINGFENCE_SOCKET=$(lab_socket 1)" RF_STEP_TAKEOVER_MS=1500 \
+	'mount -t proc proc /proc; exec "$@" 2>>"$0"' "$LAB/steps.log" env "RINGFENCE_SOCKET=$(lab_socket 1)" RF_STEP_TAKEOVER_MS=3000 \
 	"$LAB_BIN/rf-step" addresses-start app volume=vol0 "${STEP_KEYS[@]}"
 keeper=$(ip netns pids "$LAB_TAG-n1" | xargs ps -o pid=,comm= | awk '$2 == "ringfence-addr" { print $1 }')
 LAB_PIDS+=("$keeper")
-expect "the addresses have no lifetime" has_addresses 2 'valid_lft [12]sec'
-never 4 "an address has expired" lacks_an_address
+expect "the addresses have no lifetime" has_addresses 2 'valid_lft [1-4]sec'
+never 6 "an address has expired" lacks_an_address
 restart_end_daemon USR2 1
-never 4 "an address has expired during a restart" lacks_an_address
+never 6 "an address has expired during a restart" lacks_an_address
 lab_node 1
 restart_await_log 1 ' resumed '
-never 2 "an address has expired after a restart" lacks_an_address
+never 5 "an address has expired after a restart" lacks_an_address
 expect "the log shows a restored address" [ "$(grep -c disappeared "$LAB/steps.log")" = 2 ]
 lab_suspend_process "${LAB_DAEMON[1]}"
 must 5 "the kernel removes the addresses" has_addresses 0

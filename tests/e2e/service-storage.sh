@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib/lab.sh"
 . "$(dirname "$0")/../lib/steps.sh"
 
-lab_needs nbdfuse mkfs.ext4 mkfs.xfs xfs_io sfdisk fsfreeze
+lab_needs nbdfuse mkfs.ext4 mkfs.xfs xfs_io sfdisk fsfreeze python3
 [ -w /dev/fuse ] || lab_skip "needs /dev/fuse"
 LAB_MIB=400 lab_begin 2 --quorum survivors --heartbeat 200ms --suspect 5s --isolation 10s --lease 10s --in-flight 10s --slot-timeout 5s
 lab_target
@@ -73,8 +73,14 @@ refuses_content "echo , | sfdisk -q --no-reread $device" 'partition table'
 refuses_content "mkswap $device" 'contains swap'
 refuses_content "mkfs.ext4 -qL rf-copy-2 $device" 'incomplete.* on node 2'
 
-say "e2fsck runs only if the superblock calls for it"
+say "a device that is being repaired causes no move"
 host "tune2fs -L data $device"
+expect_exit $EVERYWHERE in_host python3 -c 'import os, sys
+os.set_inheritable(os.open(sys.argv[1], os.O_EXCL), True)
+os.execlp("rf-step", "rf-step", "filesystems-start", "app", "volume=vol0", "mount=/srv/app")' $device
+expect_output 'in use by another program'
+
+say "e2fsck runs only if the superblock calls for it"
 mounts_with_checks 0
 for change in '-E force_fsck' '-c 1' '-c -1 -i 1d -T 20200101'; do
 	host "tune2fs $change $device"

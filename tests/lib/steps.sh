@@ -19,14 +19,14 @@ STEP_INIT=()
 steps_begin() {
 	STEP_NODE=$1
 	[ -z "${STEP_INIT[$1]-}" ] || return 0
-	mkdir -p "$LAB/bin"
+	lab_needs python3
 	# shellcheck disable=SC2016 # for the inner shell
 	ip netns exec "$LAB_TAG-n$1" unshare --mount --pid --fork --kill-child --mount-proc bash -ec '
 		mount -t tmpfs run /run
 		mount -t tmpfs srv /srv
 		mount -t tmpfs dev /srv
 		for node in null zero urandom fuse loop-control; do [ ! -e /dev/$node ] || cp -a /dev/$node /srv/; done
-		for ((n = 0; n < 256; n++)); do mknod /srv/loop$n b 7 $n; done
+		python3 -c "import os; [os.mknod(f\"/srv/loop{n}\", 0o60600, os.makedev(7, n)) for n in range(1024)]"
 		mkdir /srv/mapper /srv/shm
 		mount --rbind /dev/shm /srv/shm
 		mount --move /srv /dev

@@ -147,12 +147,29 @@ enum rf_step_result step_content_probe(const char *device, struct step_content *
 	return result;
 }
 
+/* mkfs and the repair programs open a device exclusively. A move would fail their writes. */
+static bool is_device_claimed(const char *device)
+{
+	const int fd = open(device, O_RDONLY | O_EXCL | O_CLOEXEC);
+
+	if (fd < 0)
+		return errno == EBUSY;
+	close(fd);
+	return false;
+}
+
 enum rf_step_result step_content_check(const char *device, const struct step_content *c,
 				       char text[RF_STEP_TEXT_BYTES])
 {
 	struct step_output out;
 	int status;
 
+	if (is_device_claimed(device))
+		return reject_content(
+			text,
+			"%s is in use by another program, such as mkfs or a repair. "
+			"Wait until it has finished.",
+			device);
 	if (!c->needs_check)
 		return RF_STEP_OK;
 	status = step_run(STEP_ARGV("e2fsck", "-p", device), 0, &out);

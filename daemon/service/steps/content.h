@@ -13,7 +13,7 @@ struct step_content {
 /* Fails unless the device has a filesystem that this host could mount. */
 enum rf_step_result step_content_probe(const char *device, struct step_content *c,
 				       char text[RF_STEP_TEXT_BYTES]);
-/* Runs the check that must precede the mount, if there is one. */
+/* Fails if another program has claimed the device, and runs any check that is due. */
 enum rf_step_result step_content_check(const char *device, const struct step_content *c,
 				       char text[RF_STEP_TEXT_BYTES]);
 

@@ -115,8 +115,9 @@ static enum rf_step_result start_mount(const struct rf_service *s,
 		return result;
 	if (step_is_filesystem_live(number, content.type))
 		return step_fail(text, "%s is already mounted. Unmount it.", device);
-	if (step_content_check(device, &content, text))
-		return RF_STEP_FAILED;
+	result = step_content_check(device, &content, text);
+	if (result)
+		return result;
 	if (step_check_record(put_mount_record(r, number, content.type, m->path)
 				      ? rf_mount_records_store(r, s->volume, s->name)
 				      : -E2BIG,

@@ -23,7 +23,7 @@
 enum rf_step_result {
 	RF_STEP_OK,
 	RF_STEP_FAILED,            /* A later attempt or another host may succeed. */
-	RF_STEP_FAILED_EVERYWHERE, /* The cause is on the volume, so a move cannot help. */
+	RF_STEP_FAILED_EVERYWHERE, /* A move cannot help, or would do harm. */
 	RF_STEP_BUSY,              /* Something still uses the part. Repeat the stop. */
 };
 
