@@ -19,6 +19,8 @@
 #include "volume.h"
 #include "ringfence/error.h"
 
+/* This time is below TimeoutStopSec= of the unit. */
+#define FINISH_MS 8000
 #define LOCK_FILE RF_SERVICES_RUN_DIR "/.lock"
 
 /*
@@ -36,6 +38,35 @@ static void examine_shutdown(void)
 	if (supervisor.is_shutdown && supervisor.services &&
 	    daemon_unit->state.now.activity == UNIT_DEACTIVATING)
 		report_shutdown();
+}
+
+static long long sigterm_ms; /* Is 0 until SIGTERM has arrived. */
+
+static int on_sigterm(sd_event_source *source, const struct signalfd_siginfo *info,
+		      void *unused)
+{
+	(void)source;
+	(void)info;
+	(void)unused;
+	sigterm_ms = sigterm_ms ?: rf_boot_ms();
+	supervisor.has_news = true;
+	return 0;
+}
+
+/*
+ * The services of a leader continue, and the next supervisor adopts them. After a leadership,
+ * the devices are removed first, because no supervisor may follow.
+ */
+static void exit_if_requested(void)
+{
+	if (!sigterm_ms)
+		return;
+	each_volume (v)
+		if (v->role <= LEAD_NONE && v->devices.state != PART_DOWN &&
+		    (v->role == LEAD_NONE || supervisor.is_shutdown) &&
+		    !has_time_come(sigterm_ms + FINISH_MS))
+			return;
+	sd_event_exit(supervisor.loop, 0);
 }
 
 static void run_pass(void)
@@ -59,6 +90,7 @@ static void run_pass(void)
 	volume_free_unused();
 	bus_clear_events();
 	supervisor.has_reloaded = false;
+	exit_if_requested();
 }
 
 /* A pass runs when no event is pending, so it sees the signals that belong together at once. */
@@ -92,8 +124,6 @@ static int lock_run_directory(void)
 	return fd < 0 || fcntl(fd, F_SETLK, &(struct flock){.l_type = F_WRLCK}) ? -errno : 0;
 }
 
-/* SIGTERM ends only this process. The services continue, and the next supervisor adopts them.
- */
 static int create_loop(void)
 {
 	sigset_t signals;
@@ -104,7 +134,7 @@ static int create_loop(void)
 	sigaddset(&signals, SIGCHLD);
 	sigprocmask(SIG_BLOCK, &signals, NULL);
 	if ((rc = sd_event_new(&supervisor.loop)) < 0 ||
-	    (rc = sd_event_add_signal(supervisor.loop, NULL, SIGTERM, NULL, NULL)) < 0 ||
+	    (rc = sd_event_add_signal(supervisor.loop, NULL, SIGTERM, on_sigterm, NULL)) < 0 ||
 	    (rc = sd_event_set_watchdog(supervisor.loop, true)) < 0)
 		return rc;
 	return requests_listen();
