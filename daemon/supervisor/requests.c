@@ -154,15 +154,19 @@ static void serve_down(struct client *c, struct service *first)
 		confirm(c);
 }
 
+static void restart_level(struct machine *m, enum rf_service_level level)
+{
+	machine_revive(m);
+	machine_recycle(m, level == RF_LEVEL_SERVICE ? RF_LEVEL_DEVICES : level - 1);
+}
+
 static void serve_restart(struct client *c)
 {
 	bool is_complete = c->is_applied;
 
 	each_addressed (c, s) {
 		if (!c->is_applied)
-			machine_recycle(s->m, c->request.level == RF_LEVEL_SERVICE
-						      ? RF_LEVEL_DEVICES
-						      : c->request.level - 1);
+			restart_level(s->m, c->request.level);
 		else if (!c->is_done && s->m->problem == RF_PROBLEM_STOP)
 			reply_to(c, RF_EXIT_AGAIN, "%s", s->m->text);
 		is_complete &= !s->m->is_recycling;

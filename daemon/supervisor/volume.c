@@ -121,11 +121,28 @@ void volume_examine(struct volume *v)
 		journal(SD_WARNING, "%s", v->cutter.reply.text);
 }
 
+/* If one service needs new devices, all others must leave the old ones too. */
+static bool spread_recycle(const struct volume *v)
+{
+	bool is_recycled = false;
+
+	each_service_of (v, s)
+		is_recycled |= s->m->is_recycling && s->m->recycle_level == RF_LEVEL_NONE;
+	each_service_of (v, s) {
+		if (!is_recycled || v->devices.state == PART_DOWN ||
+		    (s->m->is_recycling && s->m->recycle_level == RF_LEVEL_NONE))
+			continue;
+		machine_recycle(s->m, RF_LEVEL_NONE);
+		supervisor.has_news |= s->is_adopted;
+	}
+	return is_recycled;
+}
+
 /* A service that only stays as it is does not make the devices start. */
 static struct part_goal find_device_goal(const struct volume *v)
 {
 	struct part_goal goal = {.may_stop = worker_is_idle(&v->cutter)};
-	bool is_recycled = false;
+	const bool is_recycled = spread_recycle(v);
 
 	each_service_of (v, s) {
 		const struct machine *m = s->m;
@@ -134,7 +151,6 @@ static struct part_goal find_device_goal(const struct volume *v)
 		goal.is_wanted |= is_needed || m->is_frozen || !s->is_adopted;
 		goal.may_start |= is_needed && has_time_come(m->retry_ms);
 		goal.may_stop &= s->is_adopted && !machine_has_parts(m) && !m->stop_ms;
-		is_recycled |= m->is_recycling && m->recycle_level == RF_LEVEL_NONE;
 	}
 	goal.may_start &= v->leadership == LEAD_ACTIVE && !is_recycled;
 	return goal;

@@ -367,6 +367,18 @@ static void a_unit_that_was_stopped_by_hand_stays_stopped(void **state)
 	assert_int_equal(h.mounts, 1);
 }
 
+static void new_devices_do_not_start_a_unit_that_was_stopped_by_hand(void **state)
+{
+	(void)state;
+	h.unit = UNIT_INACTIVE;
+	run_for(1000);
+	machine_recycle(&h.m, RF_LEVEL_NONE);
+	run_for(60000);
+	assert_state(FAILED, HALTED, false);
+	assert_int_equal(h.mounts, 1);
+	assert_int_equal(h.starts, 0);
+}
+
 static void a_unit_that_a_package_has_stopped_starts_afterwards(void **state)
 {
 	(void)state;
@@ -526,6 +538,7 @@ int main(void)
 		ON_LEADER(a_hung_service_is_killed_and_an_unkillable_one_moves),
 		ON_LEADER(a_check_that_cannot_run_restarts_nothing),
 		ON_LEADER(a_unit_that_was_stopped_by_hand_stays_stopped),
+		ON_LEADER(new_devices_do_not_start_a_unit_that_was_stopped_by_hand),
 		ON_LEADER(a_unit_that_a_package_has_stopped_starts_afterwards),
 		ON_LEADER(lost_storage_is_mounted_again_after_the_units_have_stopped),
 		ON_LEADER(maintenance_mode_suspends_restarts_and_moves),

@@ -329,9 +329,9 @@ static void update_readiness(const struct step *s)
 		      (was_ready || (part_is_current(&m->filesystems) && !m->lost.problem));
 	if (m->is_ready == was_ready)
 		return;
-	m->needs_start = true;
-	m->has_jobs = m->is_halted = m->is_package_stop = false;
-	m->halt_ms = 0;
+	m->needs_start = !m->is_halted;
+	m->has_jobs = m->is_package_stop = false;
+	m->halt_ms = m->is_halted ? m->halt_ms : 0;
 	*m->note = 0;
 	forget_check(m);
 }

@@ -121,6 +121,18 @@ generated_units() {
 	expect_same_leader
 }
 
+# A service that is stopped on purpose shares the devices, and must not keep the broken ones open.
+lost_devices() {
+	on_both 'printf "%s\n" "[service spare]" "volume = vol0" "address = 192.0.2.30/24" >/etc/ringfence/services/spare.conf'
+	must 30 "the second service runs" has_address "$HOST" 192.0.2.30
+	on_leader 'ringfence stop spare; rm /dev/ringfence/vol0/1'
+	must 30 "the devices are opened again" on "$HOST" test -b /dev/ringfence/vol0/1
+	await_running
+	expect_log stop start
+	expect_same_leader
+	expect "the stopped service has started" lacks_address "$HOST" 192.0.2.30
+}
+
 [ $# != 0 ] || set -- replaced_supervisor reloaded_systemd exit_without_supervisor killed_during_stop changed_file \
-	generated_units move_without_supervisor
+	generated_units move_without_supervisor lost_devices
 run_steps "$@"
