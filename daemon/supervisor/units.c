@@ -97,7 +97,7 @@ static void examine_main_unit(struct service *s, unsigned i, struct unit_summary
 	report_unit_event(s, i);
 	if (u->has_completed || (u->now.activity == UNIT_ACTIVE && !u->own_job && !u->calls))
 		return;
-	if (s->m->is_ready && (sum->are_active || (unit_is_down(u) && !sum->has_stopped)))
+	if (sum->are_active || (unit_is_down(u) && !sum->has_stopped))
 		sum->name = w->name;
 	sum->are_active = false;
 	sum->has_stopped |= unit_is_down(u);
@@ -117,7 +117,7 @@ void units_examine(struct service *s, struct unit_summary *sum)
 		 */
 		if (w->state.now.activity > UNIT_FAILED || w->state.own_job || w->state.calls) {
 			sum->has_running = true;
-			sum->name = s->m->is_ready ? sum->name : w->name;
+			sum->running = w->name;
 			sum->pid = w->state.now.pid;
 		}
 		if (get_role(s, i) == MEMBER_MAIN)

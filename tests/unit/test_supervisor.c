@@ -87,7 +87,8 @@ static void run_for(long long ms)
 						   .has_stopped = h.unit <= UNIT_FAILED,
 						   .is_stopping = h.unit == UNIT_DEACTIVATING,
 						   .has_running = h.unit > UNIT_FAILED,
-						   .name = "app"};
+						   .name = "app",
+						   .running = "app"};
 		if (h.makes_progress)
 			machine_on_progress(&h.m, h.in.now_ms);
 		machine_step(&h.m, &h.in, &a);

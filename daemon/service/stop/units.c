@@ -362,6 +362,8 @@ static bool release_services(struct rf_unit_stop *stop)
 		close(fd);
 	if (reply.code == RF_EXIT_UNREACHABLE)
 		strcpy(reply.text, "ringfence-supervisor has not completed it in time");
+	if (*reply.text && reply.text[strlen(reply.text) - 1] == '.')
+		reply.text[strlen(reply.text) - 1] = 0;
 	if (*reply.text)
 		record_defect(stop, "the storage", reply.text);
 	return reply.code || reply.has_work;

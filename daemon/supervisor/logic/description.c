@@ -47,7 +47,7 @@ static void describe_stopping_unit(struct machine *m, const struct machine_input
 
 	if (in->units.pid)
 		snprintf(process, sizeof(process), " (process %u)", in->units.pid);
-	set_unit(m, in->units.name);
+	set_unit(m, in->units.running);
 	set_state(m, state, is_late ? RF_PROBLEM_STOP : RF_PROBLEM_NONE, "%s%s %s.", m->unit,
 		  process, is_late ? "has not exited after SIGKILL" : "has not stopped yet");
 }

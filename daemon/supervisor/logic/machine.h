@@ -45,8 +45,9 @@ struct unit_summary {
 	bool has_running;    /* Any unit of the service has yet to stop. */
 	bool has_user;       /* A mount unit is active, so its dependents may be too. */
 	bool awaits_service; /* Another service, which is not ready, has one of the units. */
-	const char *name;    /* The first unit that does not run, or that has yet to stop. */
-	uint32_t pid;        /* The main process of a unit that has yet to stop; 0 = none. */
+	const char *name;    /* The first unit that must run and does not. */
+	const char *running; /* A unit that has yet to stop. */
+	uint32_t pid;        /* Its main process; 0 = none. */
 };
 
 struct machine_input {

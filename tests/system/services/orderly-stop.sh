@@ -144,7 +144,7 @@ move_busy_filesystem() {
 	on_leader 'ringfence move data'
 	expect_output "storage was not clean .*$1"
 	expect_move
-	must 30 "the leader knows of the mount" status_says "$HOST" 'has not stopped the services'
+	must 30 "the leader knows of the mount" status_says "$HOST" 'has not yet stopped data'
 }
 
 loop_device() {
