@@ -81,14 +81,19 @@ bool rf_service_records_get(const struct daemon *d, uint32_t volume, const char 
 	return true;
 }
 
-static bool is_last_state(const struct rf_leader_state *k, const char *service,
-			  const char *state)
+/* A stopped service is also "stopping" while a leader mounts or unmounts its filesystems. */
+static bool is_repeated_state(const struct rf_leader_state *k,
+			      const struct rf_service_event *new)
 {
 	struct rf_service_event e;
 
-	for (uint32_t at = 0; rf_service_log_next(&k->annex, &at, &e) && e.epoch == k->epoch;)
-		if (!e.action && !strcmp(e.service, service))
-			return !strcmp(e.state, state);
+	for (uint32_t at = 0; rf_service_log_next(&k->annex, &at, &e);) {
+		if (strcmp(e.service, new->service))
+			continue;
+		/* An entry after a request shows that the supervisor has acted on it. */
+		return (e.epoch == k->epoch && !strcmp(e.state, new->state)) ||
+		       (!strcmp(e.state, "stopped") && !strcmp(new->state, "stopping"));
+	}
 	return false;
 }
 
@@ -103,7 +108,7 @@ void rf_service_records_add_event(struct daemon *d, uint32_t volume, const char 
 	snprintf(e.state, sizeof(e.state), "%s", state);
 	rf_utf8_abbreviate(e.text, sizeof(e.text), cause ? cause : "");
 	if (!rf_leader_state_is_loaded(d, volume) || rf_service_log_check(&k->annex) ||
-	    is_last_state(k, e.service, e.state))
+	    is_repeated_state(k, &e))
 		return;
 	rf_service_log_add(&k->annex, &e);
 	rf_leader_state_save_annex(d, volume, 1);

@@ -38,6 +38,8 @@ static void check_steps(struct rf_history *entry, unsigned count, const struct s
 
 		assert_int_equal(e->e.unix_ns, AT(steps[i].at_s));
 		assert_string_equal(e->request ? e->request->user : e->e.user, steps[i].user);
+		if (e->e.epoch == 4 && !e->e.action)
+			assert_string_equal(e->leader_change, "silence");
 		assert_int_equal(e->outage_ns, steps[i].outage_s * SECOND_NS);
 	}
 	free(p.event);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/format/names.h"
 #include "tools/common/tool.h"
 
 /* A leadership that outlasts a request for its end by this time has refused the request. */
@@ -129,6 +130,22 @@ static uint64_t measure_outage_ns(const struct history *p, const struct history_
 	return begin_ns && end_ns > begin_ns ? end_ns - begin_ns : 0;
 }
 
+/* A change of state that is the first of its epoch explains itself and the one before it. */
+static void note_leader_change(const struct history *p, struct history_event *change)
+{
+	const struct history_event *last = find_previous_state(p, change, change->e.service);
+	const unsigned n = find_leadership(p, change->e.epoch);
+
+	if (!last || last->e.epoch == change->e.epoch || n == p->count)
+		return;
+	change->leader_change = rf_cause_name(p->entry[n].cause);
+	if (!n || p->entry[n - 1].epoch != last->e.epoch || !p->entry[n - 1].end_unix_ns)
+		return;
+	change->leader_change = history_end_reason(p, n - 1);
+	if (!strcmp(last->e.state, "stopping"))
+		p->event[last - p->event].leader_change = change->leader_change;
+}
+
 void history_load_events(struct history *p, const struct rf_service_log *log)
 {
 	struct rf_service_event e;
@@ -141,9 +158,11 @@ void history_load_events(struct history *p, const struct rf_service_log *log)
 	for (uint32_t at = 0; rf_service_log_next(log, &at, &e);)
 		p->event[--left].e = e;
 	for (struct history_event *i = p->event; i < p->event + p->events; i++) {
-		if (!i->e.action)
-			i->request = find_request(p, i);
-		if (!i->e.action && is_running_event(&i->e))
+		if (i->e.action)
+			continue;
+		i->request = find_request(p, i);
+		note_leader_change(p, i);
+		if (is_running_event(&i->e))
 			i->outage_ns = measure_outage_ns(p, i);
 	}
 }

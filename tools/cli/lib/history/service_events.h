@@ -14,6 +14,8 @@ struct history_event {
 	const struct rf_service_event *request;
 	/* For a service that runs again, the time since it last ran; 0 = unknown. */
 	uint64_t outage_ns;
+	/* The cause of the leader change that has started or stopped the service, or NULL. */
+	const char *leader_change;
 };
 
 /* Fills p->event from a valid log. `p` must already have all of its leaderships. */

@@ -106,10 +106,11 @@ static void add_event_row(struct json_object *a, const struct history_set *all,
 		   e->action ? " requested" : "");
 	out_int_if(o, "outage_ms", event->outage_ns, (int64_t)(event->outage_ns / 1000000));
 	out_text(o, "user", request ? request->user : NULL);
-	out_text(o, "cause",
-		 *e->text                ? e->text
-		 : is_test && !e->action ? "Failover test."
-					 : NULL);
+	if (*e->text || !event->leader_change)
+		out_text(o, "cause", *e->text ? e->text : NULL);
+	else
+		out_format(o, "cause", "The leader has changed (%s).",
+			   is_test ? "failover-test" : event->leader_change);
 }
 
 static struct json_object *add_service_events(struct json_object *o,
