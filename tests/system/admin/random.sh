@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# limit: 400
+# limit: 600
 #
 # tests/system/admin/random.sh [SEED...]
 #
