@@ -21,6 +21,7 @@ static struct host {
 	enum rf_step_result mount_result, unmount_result;
 	enum rf_check_result check_result;
 	bool does_start_fail, does_start_hang, does_stop_hang, does_mount_hang, makes_progress;
+	bool does_address_fail;
 	/* These members record what has happened. */
 	enum unit_activity unit;
 	unsigned starts, stops, kills, mounts, job_starts;
@@ -68,8 +69,14 @@ static void run_part_actions(const struct machine_actions *a)
 					  .restart_level = RF_LEVEL_SERVICE,
 					  .is_step = true,
 					  .is_hopeless = result == RF_STEP_FAILED_EVERYWHERE});
-	if (a->addresses)
-		part_finish(&h.m.addresses, RF_STEP_OK, "", h.in.now_ms);
+	if (a->addresses &&
+	    part_finish(&h.m.addresses, h.does_address_fail ? RF_STEP_FAILED : RF_STEP_OK, "",
+			h.in.now_ms)) {
+		h.m.addresses.is_outdated = true;
+		machine_on_failure(&h.m, &(struct failure){.problem = RF_PROBLEM_LOST,
+							   .restart_level = RF_LEVEL_SERVICE,
+							   .is_step = true});
+	}
 	if (!h.m.is_frozen && h.m.level)
 		h.devices.state = PART_UP;
 	else if (!h.m.is_frozen && !machine_has_parts(&h.m))
@@ -395,6 +402,22 @@ static void a_unit_that_a_package_has_stopped_starts_afterwards(void **state)
 	assert_state(RUNNING, NONE, false);
 }
 
+static void an_address_that_cannot_be_added_again_is_a_lasting_failure(void **state)
+{
+	(void)state;
+	h.in.has_check = false;
+	h.does_address_fail = h.m.addresses.is_outdated = true;
+	run_for(5000);
+	for (unsigned i = 0; i < 10000; i++) {
+		run_for(TICK_MS);
+		assert_state(FAILED, LOST, true);
+	}
+	h.does_address_fail = false;
+	run_for(RETRY_MAX_MS + STABLE_MS + 100);
+	assert_state(RUNNING, NONE, false);
+	assert_int_equal(h.stops, 0);
+}
+
 static void lost_storage_is_mounted_again_after_the_units_have_stopped(void **state)
 {
 	(void)state;
@@ -418,7 +441,7 @@ static void maintenance_mode_suspends_restarts_and_moves(void **state)
 	assert_int_equal(h.starts + h.stops, 0);
 	h.orders.flags = 0;
 	h.check_result = RF_CHECK_PASSED;
-	run_for(100);
+	run_for(2000);
 	assert_state(RUNNING, NONE, false);
 }
 
@@ -541,6 +564,7 @@ int main(void)
 		ON_LEADER(a_unit_that_was_stopped_by_hand_stays_stopped),
 		ON_LEADER(new_devices_do_not_start_a_unit_that_was_stopped_by_hand),
 		ON_LEADER(a_unit_that_a_package_has_stopped_starts_afterwards),
+		ON_LEADER(an_address_that_cannot_be_added_again_is_a_lasting_failure),
 		ON_LEADER(lost_storage_is_mounted_again_after_the_units_have_stopped),
 		ON_LEADER(maintenance_mode_suspends_restarts_and_moves),
 		ON_LEADER(each_request_is_carried_out_once),

@@ -205,6 +205,7 @@ static void count_failure(const struct step *s, const struct failure *f)
 	m->needs_start = true;
 	m->is_passing = false;
 	m->start_ms = 0;
+	m->retry_ms = s->now_ms + RETRY_MS;
 	if (s->is_maintenance)
 		return;
 	m->failures++;
@@ -409,8 +410,10 @@ static void start_units(const struct step *s)
 static void check_service(const struct step *s)
 {
 	struct machine *m = s->m;
+	const bool lacks_address =
+		m->last.problem == RF_PROBLEM_LOST && !part_is_current(&m->addresses);
 
-	if (!s->in->units.are_active || m->lost.problem) {
+	if (!s->in->units.are_active || m->lost.problem || lacks_address) {
 		forget_check(m);
 	} else if (!s->in->has_check) {
 		pass_check(m, s->now_ms);

@@ -107,7 +107,7 @@ count_jobs() {
 # The timer is due once, at a time that this step chooses. The other host has never seen it elapse.
 timer_job() {
 	add_unit dump.service '[Service]' Type=oneshot "ExecStart=sh -c 'systemctl -q is-active app && echo job >>/srv/data/log; exit 1'"
-	add_unit dump.timer '[Timer]' "OnCalendar=$(date -u -d '+12 seconds' '+%F %T') UTC" AccuracySec=1ms Persistent=yes
+	add_unit dump.timer '[Timer]' "OnCalendar=$(date -u -d '+25 seconds' '+%F %T') UTC" AccuracySec=1ms Persistent=yes
 	on_both 'mkdir -p /var/lib/systemd/timers; touch -d yesterday /var/lib/systemd/timers/stamp-dump.timer'
 	define_service 'unit = app' 'job = dump.timer'
 	must 30 "the timer starts" on "$HOST" systemctl is-active dump.timer
