@@ -165,8 +165,10 @@ static void describe_unwanted_service(struct machine *m, const struct machine_in
 	} else if (is_halted) {
 		set_state(m, RF_RUN_FAILED, RF_PROBLEM_HALTED,
 			  "A unit that ringfence provides was stopped with systemctl.");
-	} else if (!m->is_frozen && m->level >= RF_LEVEL_MOUNTS &&
+	} else if (m->serial && !m->is_frozen && m->level >= RF_LEVEL_MOUNTS &&
 		   m->filesystems.state != PART_UP) {
+		/* Only a command waits for this. After a takeover, the service stays stopped.
+		 */
 		set_state(m, RF_RUN_STOPPING, RF_PROBLEM_NONE,
 			  "The filesystems are being mounted.");
 	} else {
