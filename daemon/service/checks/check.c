@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Runs the checks of a service. See check.h. */
-#include <arpa/inet.h>
 #include <errno.h>
+#include <ifaddrs.h>
 #include <sys/param.h>
 #include <sysexits.h>
 
@@ -114,22 +114,45 @@ void rf_check_prepare(struct rf_check *c)
 	}
 }
 
+static enum rf_port_state test_host_addresses(const struct check_run *run,
+					      rf_port_test_fn *test, uint16_t port)
+{
+	enum rf_port_state state = RF_PORT_CLOSED;
+	struct ifaddrs *all;
+
+	if (getifaddrs(&all))
+		return RF_PORT_UNTESTED;
+	for (const struct ifaddrs *i = all; i && state == RF_PORT_CLOSED; i = i->ifa_next) {
+		struct rf_service_address a = {.family = i->ifa_addr ? i->ifa_addr->sa_family
+								     : 0};
+
+		if (a.family == AF_INET)
+			a.ip.s6_addr32[0] =
+				((struct sockaddr_in *)i->ifa_addr)->sin_addr.s_addr;
+		else if (a.family == AF_INET6)
+			a.ip = ((struct sockaddr_in6 *)i->ifa_addr)->sin6_addr;
+		if (a.family == AF_INET ||
+		    (a.family == AF_INET6 && !IN6_IS_ADDR_LINKLOCAL(&a.ip)))
+			state = test(&a, port, (int)get_remaining_ms(run));
+	}
+	freeifaddrs(all);
+	return state;
+}
+
 /*
- * A restart cannot correct the addresses on which a server listens, so any of them suffices.
- * The probe of a standby reports a server that clients cannot reach.
+ * A restart cannot correct the addresses on which a server listens, so any address of this host
+ * suffices. The probe of a standby reports a server that clients cannot reach.
  */
 static enum rf_check_result check_port(struct check_run *run, rf_port_test_fn *test,
 				       uint16_t port)
 {
 	const struct rf_service *s = &run->c->service;
-	struct rf_service_address loopback[] = {
-		{.family = AF_INET}, {.family = AF_INET6, .ip = IN6ADDR_LOOPBACK_INIT}};
 	enum rf_port_state state = RF_PORT_CLOSED;
 
-	loopback[0].ip.s6_addr32[0] = htonl(INADDR_LOOPBACK);
-	for (unsigned i = 0; state == RF_PORT_CLOSED && i < s->addresses + 2; i++)
-		state = test(i < s->addresses ? &s->address[i] : &loopback[i - s->addresses],
-			     port, (int)get_remaining_ms(run));
+	for (unsigned i = 0; state == RF_PORT_CLOSED && i < s->addresses; i++)
+		state = test(&s->address[i], port, (int)get_remaining_ms(run));
+	if (state == RF_PORT_CLOSED)
+		state = test_host_addresses(run, test, port);
 	if (state == RF_PORT_UNTESTED)
 		return end_check(run, RF_CHECK_UNKNOWN, "Failed to test TCP port %u: %s.", port,
 				 rf_error_text(errno));

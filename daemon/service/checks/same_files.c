@@ -54,7 +54,7 @@ static void digest_file(struct file_walk *w, const char *path, off_t size)
 	fclose(in);
 }
 
-/* Editors and package managers leave such files on single hosts, and no server reads them. */
+/* Editors and package managers leave such files on single hosts. */
 static bool is_leftover(const char *name)
 {
 	return !fnmatch("@(.*.sw?|*~|*.dpkg-*|*.ucf-*|*.rpm@(new|save|orig))", name,

@@ -18,6 +18,7 @@ own_check() {
 	# shellcheck disable=SC2016 # The check expands the variables.
 	gives ' test vol0 192.0.2.20 fd99::20 /srv/a\.$' check address=192.0.2.20/24,fd99::20/64 mount=/srv/a \
 		'check=echo $RINGFENCE_SERVICE $RINGFENCE_VOLUME $RINGFENCE_ADDRESSES $RINGFENCE_MOUNTS; false'
+	gives '^passed' check check-port=7002
 	gives '^failed TCP port 9 refuses' check check=no-such-program check-port=9
 }
 
@@ -129,7 +130,7 @@ probe_other_replies() {
 tool_begin nft
 printf '[Service]\nExecStart=sleep infinity\n' | tee "$MACHINE"/etc/systemd/system/{app,unguarded}.service \
 	>"$MACHINE/etc/systemd/system/listener.service"
-printf '[Socket]\nListenStream=7000\nListenStream=127.0.0.1:7001\n' >"$MACHINE/etc/systemd/system/listener.socket"
+printf '[Socket]\nListenStream=7000\nListenStream=127.0.0.1:7001\nListenStream=10.99.0.1:7002\n' >"$MACHINE/etc/systemd/system/listener.socket"
 guard app
 run 'systemctl start listener.socket'
 own_check

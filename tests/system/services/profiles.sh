@@ -66,6 +66,7 @@ mariadb() {
 	with 'datadir = /var/lib/mariadb\ninnodb_log_group_home_dir = /srv/log' '^/var/lib/mariadb /srv/log$' data
 	with '[client]\nsocket = /run/other' '^passed' check
 	with '[client]\ntypo = 1' '^unknown .*typo' check
+	with '[client]\nssl-verify-server-cert\nssl-ca = /etc/absent' '^(passed|unknown)' check
 	detects_hang mariadb
 }
 
