@@ -78,7 +78,7 @@ refusals() {
 	on "$OTHER" sh -c 'mkdir -p /srv/data; touch /srv/data/unused'
 	run "$OTHER" 107 'much more data' "${data[@]}" --copy
 	run "$HOST" 107 'Another machine replies' "${data[@]}" --copy --address 192.0.2.100/24
-	run "$HOST" 78 'No interface' "${data[@]}" --copy --address 198.51.100.1/24
+	run "$HOST" 78 'No network interface' "${data[@]}" --copy --address 198.51.100.1/24
 	run "$HOST" 78 "user app has the ID 70$OTHER" "${data[@]}" --copy
 	# Follow the advice, without a search of the whole system.
 	expect_exit 0 on "$OTHER" sh -ec "$(grep usermod "$LAB/out" | cut -d '`' -f 2 | sed 's,/ /run /var,/srv,')"
@@ -95,9 +95,10 @@ refusals() {
 	start_holder logger -p StandardOutput=file:/srv/data/log
 	run "$HOST" 107 'add --unit logger.service' "${data[@]}" --copy
 	expect_exit 0 on "$HOST" systemctl stop logger
+	must 10 "the devices are closed" on "$HOST" test ! -e /dev/ringfence/vol0
 	for n in 1 2; do
 		expect_exit 0 on $n sh -ec 'systemctl is-active app; systemctl is-enabled suite; test ! -e /srv/data/stops
-			test ! -e /dev/ringfence; ! ls /etc/systemd/system | grep ^ringfence-'
+			! find /etc/systemd/system /etc/ringfence/services | grep "ringfence-data\|after-ringfence\|data.conf"'
 	done
 }
 
@@ -127,8 +128,8 @@ interrupted_copy() {
 	on "$HOST" ringfence "${data[@]}" --copy >"$LAB/setup" 2>&1 &
 	setup=$!
 	must 60 "the copy shows its progress" grep -q 'Copied .* MiB' "$LAB/setup"
-	expect_exit 1 on "$HOST" systemctl start app
-	run "$OTHER" 0 'will be stopped' "${data[@]}" --replace-local --local
+	expect_exit 0 on "$HOST" sh -ec 'systemctl start app; ! systemctl is-active app'
+	run "$OTHER" 0 'must be stopped' "${data[@]}" --replace-local --local
 	hand_to "$OTHER"
 	expect_exit 0 on "$HOST" sh -ec 'rm /usr/sbin/cp; systemctl stop copy'
 	expect_exit 74 wait $setup
@@ -158,8 +159,10 @@ repetition() {
 	expect_exit 0 on "$HOST" sh -ec 'touch /srv/data/newer; systemctl stop ringfence-vol0-device'
 	expect "the original has changed" [ "$(describe_data ringfence-outdated)" = "$original" ]
 	expect "an original is in its place" [ "$(on "$HOST" ls -A /srv/data)" = ringfence-outdated ]
-	run "$HOST" 0 '^  "changed": *true' "${data[@]}" --json --check
-	run "$HOST" 0 'not copied again' "${data[@]}" --copy
+	must 10 "the daemon knows of the stop" status_says "$HOST" 'stopped with systemctl'
+	run "$HOST" 0 'stays stopped' "${data[@]}" --copy
+	expect_exit 3 on "$HOST" systemctl is-active app
+	run "$HOST" 0 'runs on' start data
 	runs_on "$HOST"
 	expect_exit 0 on "$HOST" test -e /srv/data/newer
 }
@@ -199,11 +202,11 @@ clean_move() {
 	move=$!
 	must 30 "the stop begins" has_state app deactivating
 	expect_exit 0 on "$HOST" python3 -c 'import socket; socket.socket(socket.AF_UNIX).connect("/run/app.sock")'
-	expect_exit 0 on "$HOST" sh -c '! systemctl start --no-block app'
+	expect_exit 0 on "$HOST" systemctl start --no-block app
 	[ -z "${SLOW-}" ] || must 90 "the move outlasts all fixed timeouts" grep -q '(6. s so far' "$LAB/move"
 	expect_exit 0 on "$HOST" systemctl stop delay
 	must 30 "the service has stopped" has_state late deactivating
-	expect_exit 0 on "$HOST" sh -c '! systemctl start app && systemctl start --no-block ringfence-is-leader@vol0'
+	expect_exit 0 on "$HOST" sh -c 'systemctl start app && ! systemctl is-active app && systemctl start --no-block ringfence-is-leader@vol0'
 	expect_exit 0 on "$HOST" systemctl stop delay2
 	expect_exit 0 wait $move
 	must 10 "the late start was refused" on "$HOST" journalctl -u ringfence-is-leader@vol0 --grep assert
@@ -227,9 +230,9 @@ hung_takeover() {
 
 busy_filesystem() {
 	start_holder copy unshare --mount
-	run "$HOST" 0 'mount.service was not clean .*still in use' move data
+	run "$HOST" 0 'was not clean .*still in use' move data
 	# A host reports this only after STOPPING_ROUNDS, so runs_on could otherwise pass before the report.
-	must 30 "the leader knows of the mount" status_says "$OTHER" 'has not stopped the services'
+	must 30 "the leader knows of the mount" status_says "$OTHER" 'has not.* stopped'
 	expect_exit 0 on "$HOST" systemctl stop copy
 	runs_on "$OTHER"
 }
@@ -253,6 +256,7 @@ unclean_move() {
 }
 
 crash_behind_umbrella() {
+	run "$HOST" 0 'runs there' setup service data --set restarts=0
 	on "$HOST" systemctl kill -s KILL app
 	runs_on "$OTHER"
 }
@@ -266,6 +270,7 @@ removal() {
 		expect_output 'assert'
 		expect_exit 0 on $n sh -ec 'mount -t tmpfs data /srv/data; systemctl start app; systemctl stop app'
 	done
+	run "$HOST" 107 'already contains data, which --copy never overwrites' "${data[@]}" --copy
 }
 
 LAB_MIB=64 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --in-flight 5s --slot-timeout 5s

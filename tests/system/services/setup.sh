@@ -143,7 +143,7 @@ server_restarts() {
 	setup 0 '^write' "${app[@]}" --failover network
 	lab_stop_process "$LAB_TARGET"
 	lab_target
-	expect_exit 0 on "$HOST" sh -ec 'systemctl restart ringfence-vol0-device; ringfence start app'
+	expect_exit 0 on "$HOST" systemctl restart ringfence-vol0-device
 	runs_on "$HOST"
 	expect_exit 0 on "$HOST" dd if=/dev/zero of=/srv/app/again count=1 conv=fsync
 }
@@ -208,6 +208,10 @@ stopped() {
 	setup 0 'stays stopped' service app --set restarts=
 	expect_exit 3 on "$HOST" systemctl is-active app
 	expect_exit 1 on "$HOST" findmnt /srv/app
+	expect_exit 0 on "$HOST" sh -ec 'ringfence start app; systemctl stop app'
+	must 10 "the daemon knows of the stop" status_says "$HOST" 'with systemctl'
+	setup 0 'stays stopped' "${app[@]}" --mkfs xfs
+	expect_exit 3 on "$HOST" systemctl is-active app
 	expect_exit 0 on "$HOST" ringfence start app
 	runs_on "$HOST"
 }

@@ -149,7 +149,7 @@ dependent_units() {
 	unit index.timer "${timer[@]}"
 	each 'systemctl enable --now web index.timer'
 	expect_exit 0 on "$OTHER" systemctl enable --now backup.timer
-	on_leader 'mkdir -p /var/uploads; echo order >/var/uploads/file; echo main >/srv/data/file'
+	on_leader 'mkdir -p /var/uploads /srv/data; echo order >/var/uploads/file; echo main >/srv/data/file'
 	setup 0 'web.service requires app.service, so' "${data[@]}" --bind uploads:/var/uploads --copy --unit dump.timer --unit dump
 	expect_output "On machine$OTHER, backup.timer belongs to the service"
 	expect_output 'index.service names /srv/data, but does not move'

@@ -207,7 +207,7 @@ static int examine_hosts(struct setup *s, bool keeps_ids)
 		return rc;
 	note("Service %s has these settings in " RF_SERVICES_DIR "/%s.conf:", s->name, s->name);
 	setup_note_changes(s);
-	rc = report_checks(s) ?: is_alone(s) ? 0 : setup_probe_addresses(s);
+	rc = (is_alone(s) ? 0 : setup_probe_addresses(s)) ?: report_checks(s);
 	if (!rc && s->copies && is_data_on_volume(s)) {
 		note("Nothing is copied, because service %s already uses the volume.", s->name);
 		s->copies = false;

@@ -80,6 +80,7 @@ static int observe_host(struct setup *s, struct setup_outcome *outcome)
 	char text[RF_STEP_TEXT_BYTES];
 	struct control_status status;
 	struct status_volume row = {0};
+	bool is_halted = false;
 	int rc = 0;
 
 	if (!s->is_check_only && (s->mkfs || s->copies))
@@ -94,12 +95,15 @@ static int observe_host(struct setup *s, struct setup_outcome *outcome)
 
 		outcome->is_stopped = service && (service->wanted == RF_WANTED_STOPPED ||
 						  service->wanted == RF_WANTED_UNMOUNTED);
+		is_halted = service && service->problem == RF_PROBLEM_HALTED;
 		outcome->is_running =
 			outcome->is_leader && service && service->state == RF_RUN_RUNNING;
 		control_status_free(&status);
 	}
 	s->is_running = s->is_installed && setup_has_run_file(s, RF_SERVICE_READY_FILE) &&
 			!outcome->is_stopped;
+	/* A restore may be running in place of a unit that was stopped with systemctl. */
+	outcome->is_stopped |= is_halted;
 	return rc;
 }
 
@@ -165,8 +169,8 @@ static int check_new_unit(const struct setup *s, const struct rf_service_list *a
 		return 0;
 	if (!is_shared &&
 	    (s->copies || s->replaces_local || (s->is_installed && s->may_restart))) {
-		note("%s runs with the data of this host, and %s be stopped.", name,
-		     s->is_check_only ? "would" : "will");
+		note("%s runs with the data of this host, and must be stopped by the setup.",
+		     name);
 		return 0;
 	}
 	return fail(RF_EXIT_NO,
