@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/format/obstacle.h"
+#include "daemon/lib/status/fault_table.h"
 #include "daemon/lib/sys/clock.h"
 #include "install.h"
 #include "tools/cli/output.h"
@@ -162,6 +163,15 @@ static void report_ready_volumes(const struct control_status *s, const struct rf
 	out_text(install.doc, "role", is_leader ? "leader" : has_volume ? "standby" : "member");
 }
 
+/* Returns the mistake that keeps the daemon from using the new configuration, or NULL. */
+static const char *find_config_mistake(const struct control_status *s)
+{
+	for (const struct status_volume *v = s->volume; v < s->volume + s->volumes; v++)
+		if (!strcmp(v->trouble_cause, rf_fault_types[RF_FAULT_CONFIG_INVALID].cause))
+			return v->trouble;
+	return NULL;
+}
+
 /*
  * Reports the role of this host and returns true if it is ready. Otherwise stores the reason.
  */
@@ -171,7 +181,7 @@ static bool poll_readiness(const struct rf_config *c, char reason[RF_CTL_TROUBLE
 	struct control_status s = {0};
 
 	if (install_is_daemon_running() && !control_get_status(&s) && s.volumes)
-		why = NULL;
+		why = s.volumes < c->volumes ? find_config_mistake(&s) : NULL;
 	for (unsigned i = 0; !why && i < s.volumes; i++)
 		why = explain_not_ready(&s, &s.volume[i], c);
 	snprintf(reason, RF_CTL_TROUBLE_BYTES, "%s", why ? why : "");

@@ -5,12 +5,13 @@
 #include <unistd.h>
 
 #include "all_hosts.h"
+#include "daemon/lib/config/last_valid.h"
 
 void service_load_hosts(struct rf_config *config, const char *path)
 {
 	char err[512];
 
-	if (!rf_config_load(config, path, NULL, NULL, err, sizeof(err)))
+	if (!rf_config_load_in_force(config, path, NULL, NULL, err, sizeof(err)))
 		return;
 	config->hosts = 0;
 	if (!access(path, F_OK))
