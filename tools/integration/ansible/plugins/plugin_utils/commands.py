@@ -107,7 +107,9 @@ class Plan:
             self.lines.append(f"{name}: The fence is `{plan['fence']}`.")
             self.lines += [f"{name}: {finding}." for finding in plan.get("array", [])]
         self.has_changed |= bool(document.get("changed"))
-        if result["status"] in tolerated:
+        # setup describes the service even if it changes nothing.
+        is_silent = argv[0] == "setup" and not result["status"] and not document.get("changed")
+        if result["status"] in tolerated or is_silent:
             return document
         if result["status"] or document.get("changed"):
             self.lines.append(title + (" has failed." if result["status"] else ": changed"))
