@@ -33,7 +33,7 @@ set_up_services() {
 upgrade() {
 	expect_exit 0 make -s -C "$LAB_ROOT" -o all install B="$LAB_BUILD" DESTDIR="$LAB/installed" PREFIX=/usr
 	expect_exit 0 on "$1" sh -ec 'cp -r --remove-destination /mnt/lab/installed/usr /
-		sed -i "2i [ \"\$1\" = rehearse ] || echo \"\$0 \$*\" >>/run/old-scripts" /etc/ringfence/steps/address \
+		sed -i "2i [ \"\${1%-type}\" = rehearse ] || echo \"\$0 \$*\" >>/run/old-scripts" /etc/ringfence/steps/address \
 			/etc/ringfence/steps/device /etc/ringfence/steps/filesystem
 		rm -f /run/dumped; systemctl daemon-reload; systemctl restart ringfenced'
 }
