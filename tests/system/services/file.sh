@@ -109,7 +109,7 @@ refused 1 '--restart' set web mount-options=noatime
 on "$OTHER" cp /lib/systemd/system/{web-worker,extra}.service
 refused 105 "${names[HOST]}: .*extra.service" set web unit+=extra
 expect_exit 2 on "$HOST" env EDITOR='sed -i s/^unit/unti/' ringfence service edit web
-expect_output '\.conf:5: Unknown key "unti"'
+expect_output '\.conf:6: Unknown key "unti"'
 expect_exit 0 on "$HOST" grep ^unti "$(grep -o '/tmp/ringfence-[^ :]*\.conf' "$LAB/out" | tail -n 1)"
 
 # A change does not overwrite another change that this host has missed.
