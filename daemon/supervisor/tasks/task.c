@@ -68,11 +68,15 @@ static enum rf_step_result run_service_step(const struct rf_service *s,
 
 static void adopt_parts(const struct rf_service *s, struct task_reply *r)
 {
-	close(lock_part("volume", s->volume, LOCK_STORAGE));
+	int lock;
+
 	close(lock_part("service", s->name, LOCK_STORAGE));
 	close(lock_part("service", s->name, LOCK_ADDRESSES));
+	/* Devices look broken while another service of the volume adopts them. */
+	lock = lock_part("volume", s->volume, LOCK_STORAGE);
 	rf_steps_adopt(s);
 	r->observation.devices = rf_devices_observe(s->volume, r->text);
+	close(lock);
 	r->observation.filesystems = rf_filesystems_observe(s, r->text);
 	r->observation.addresses = rf_addresses_observe(s, r->text);
 }

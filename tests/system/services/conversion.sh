@@ -82,12 +82,15 @@ expect_exit 3 on "$OTHER" systemctl is-active app idle dump.timer
 
 # ---- the supervisor of the leader is killed during the conversion ----
 
+expect_exit 0 on "$HOST" systemd-run --unit monitor -p StandardOutput=file:/run/addresses ip monitor address
 interrupt_upgrade "$HOST" $units/ringfence-app-address.service
 on_leader "systemctl daemon-reload; umount $units/ringfence-app-address.service
 	systemctl kill --kill-who=main --signal=KILL ringfence-supervisor"
 await_conversion "$HOST"
 must 60 "the service is protected" status_says "$OTHER" '^app runs on .* Protected'
 expect "the services were disturbed: $before before, $(facts) now" [ "$(facts)" = "$before" ]
+expect_exit 1 on "$HOST" grep ^Deleted /run/addresses
+expect_exit 1 on "$HOST" journalctl --quiet --unit ringfence-supervisor --grep 'previous leadership|Failed to lock'
 expect_exit 0 on_client arping -c 1 -w 5 -I br0 192.0.2.20
 expect_exit 0 on "$HOST" grep -x Nice=1 /var/lib/ringfence/edited$units/app.service.d/ringfence-app.conf
 printf '%s\n' '[service app]' "volume = $LAB_VOLUME" 'mount = /srv/app' 'mount-options = noatime' 'address = 192.0.2.20/24' \
