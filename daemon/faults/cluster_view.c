@@ -176,8 +176,13 @@ static void get_verdict_input(struct rf_verdict_input *in, const struct volume_s
 	in->leader = in->is_pool ? in->self : v.has_leader ? v.owner : 0;
 	in->previous_leader = in->leader || v.suspected || m->leaderless_reason ? 0 : v.owner;
 	for (uint32_t node = 1; node <= in->nodes; node++) {
+		struct rf_condition *c = &in->node[node].condition;
+
 		view_node(&in->node[node], p, node, in->is_pool ? 0 : m->number);
 		in->node[node].cost = v.cost[node];
+		/* The supervisor's report of a completed stop can arrive after the release. */
+		if (c->is_move_planned && c->obstacle == RF_OBSTACLE_STILL_STOPPING)
+			c->obstacle = RF_OBSTACLE_NONE;
 	}
 }
 
@@ -240,7 +245,8 @@ void rf_get_volume_verdict(struct rf_verdict *verdict, const struct volume_state
 	get_verdict_input(&in, m);
 	if (!m->first_service)
 		rf_verdict_decide(verdict, &in);
-	rf_each_local_service (m, s) {
+	rf_each_local_service(m, s)
+	{
 		judge_service(&v, &in, m, s);
 		if (s == m->first_service ||
 		    get_verdict_severity(&v) > get_verdict_severity(verdict))

@@ -53,7 +53,10 @@ expect "the log has the failure" lab_has_logged 1 'service-change volume=vol0 se
 expect "the failure is counted" has_metric 1 'ringfence_service_failures_total{volume="vol0",service="db"} 1'
 must 10 "the history has the failure" eval 'tool 2 history --config "$LAB/node2.conf" | grep -q "db .*failed .*The cause"'
 
-say "A restart of the daemon is no change."
+say "A restart of the daemon is no change, even after a request."
+expect_exit 0 tool 2 stop db
+expect_exit 0 tool 2 start db
+must 10 "the start is reported" lab_has_event 'db running requested'
 : >"$LAB/events"
 restart_daemon USR2 1
 await_protected a
@@ -89,7 +92,7 @@ for _ in 1 2 3 4; do
 done
 lab_report 1 db
 lab_await_verdict 'NOT protected: a failed to start a service in its last takeover.*`ringfence resume`'
-expect_exit 0 tool 1 resume # remedy: START_FAILED
+expect_exit 0 tool 1 resume
 lab_await_verdict '^WARNING: db runs on b\. NOT protected: b would keep a failed service'
 
 say "A failover is an outage."
