@@ -145,7 +145,7 @@ killed_during_stop() {
 	on "$HOST" touch /run/hold
 	start_test
 	must 30 "the service stops" on "$HOST" test -e /run/stopping
-	must 5 "the status shows a move" status_says "$HOST" '^data is moving'
+	must 5 "the status shows a planned stop" status_says "$HOST" '^data is stopping on .*, as planned'
 	expect_exit 0 on "$HOST" systemctl daemon-reload
 	kill_units "$OTHER" 'ringfence-operation-*'
 	kill_units "$HOST" ringfence-failover-test

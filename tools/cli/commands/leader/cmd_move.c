@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/text.h"
 #include "tools/cli/lib/hosts/operation.h"
 #include "tools/cli/lib/status/handover.h"
 #include "tools/cli/node_arg.h"
@@ -52,6 +53,7 @@ struct move_host {
 struct move_plan {
 	const char *name; /* Names the service or volume as the user gave it. */
 	struct status_volume volume;
+	char services[256]; /* Lists all services that move, or describes the volume's users. */
 	struct move_host from, to;
 	enum { STOP_UNKNOWN, STOP_CLEAN, STOP_UNCLEAN } stop_result;
 	bool is_verified;  /* The command has seen the services run. */
@@ -119,6 +121,16 @@ static int select_target(const struct control_status *s, const struct move_plan 
 	return 0;
 }
 
+static void list_moved_services(const struct control_status *s, struct move_plan *p)
+{
+	for (const struct status_service *v = s->service; v < s->service + s->services; v++)
+		if (control_is_same_group(&p->volume, control_find_volume(s, v->volume)))
+			rf_append(p->services, sizeof(p->services), "%s%s",
+				  *p->services ? ", " : "", v->name);
+	if (!*p->services)
+		snprintf(p->services, sizeof(p->services), "the users of %s", p->volume.name);
+}
+
 static int plan_move(const struct control_status *s, struct move_plan *p)
 {
 	uint32_t target;
@@ -132,6 +144,7 @@ static int plan_move(const struct control_status *s, struct move_plan *p)
 	rc = select_target(s, p, &target);
 	if (rc)
 		return rc;
+	list_moved_services(s, p);
 	p->from = describe_move_host(s, p->volume.area, p->volume.owner);
 	p->to = describe_move_host(s, p->volume.area, target);
 	return 0;
@@ -334,12 +347,11 @@ static int execute_move(struct move_plan *p)
 	int rc;
 
 	if (!step)
-		note("Stopping the services of %s on %s.", p->volume.name, p->from.name);
+		note("Stopping %s on %s.", p->services, p->from.name);
 	service_request_note(p->volume.name, RF_ACTION_MOVE, reason);
 	rc = request_stop(p) ?: await_next_leader(p);
 	if (!rc && !step) {
-		note("%s now leads %s. Waiting for the services to start.", p->to.name,
-		     p->volume.name);
+		note("%s has taken over. Waiting for %s to start.", p->to.name, p->services);
 		rc = await_start(p);
 	}
 	if (!rc)
