@@ -37,7 +37,7 @@ expect_hook_cure() {
 expect_hook_cure promote 'NOT protected: . cannot run a hook that a takeover needs' rehearsal-fails
 expect_hook_cure degraded 'Protected: .*which has a broken hook' hook-broken
 
-kill -KILL "$(pgrep -P "${LAB_DAEMON[standby]}" -x ringfence-conf)"
+kill -KILL "$(pgrep -P "${LAB_DAEMON[$standby]}" -x ringfence-conf)"
 lab_await_verdict 'has lost a helper process'
 lab_stop_node $standby
 lab_await_verdict 'has not joined the cluster' "$LAB_LEADER"

@@ -7,6 +7,12 @@
 . "$(dirname "$0")/server-options.sh"
 . "$(dirname "$0")/../../lib/service-hosts.sh"
 
+names=([1]=a [2]=b)
+
+lab_conf_more() {
+	printf '[cluster]\nhosts = a, b\n'
+}
+
 list_subjects() {
 	on 1 sh -c 'grep -hs ^Subject: /var/mail/*'
 	on 2 sh -c 'grep -hs ^Subject: /var/mail/*'
@@ -21,7 +27,7 @@ for n in 1 2; do
 	on_machine $n machine_install_packages exim4-daemon-light
 	on $n systemctl stop exim4 # A queue run must not deliver the mail.
 	on $n sh -c 'cat >/lib/systemd/system/app.service; systemctl daemon-reload' <<<$'[Service]\nExecStart=sleep infinity'
-	hosts_serve_commands $n "machine$n"
+	hosts_serve_commands $n "${names[n]}"
 done
 on_leader 'ringfence setup service data --mkfs ext4 --mount /srv/data --unit app --yes'
 must 60 "the service is protected" on "$HOST" ringfence status --check

@@ -12,6 +12,12 @@
 
 FILE=/etc/ringfence/services/data.conf
 
+names=([1]=a [2]=b)
+
+lab_conf_more() {
+	printf '[cluster]\nhosts = a, b\n'
+}
+
 # The application runs /run/start before it is ready. It fails its check while /run/hung exists.
 install_application() {
 	on "$1" sh -c 'cat >/lib/systemd/system/app.service; echo 1 >/etc/app.conf; systemctl daemon-reload' <<-'END'
@@ -153,7 +159,7 @@ failed_move() {
 LAB_MIB=64 hosts_begin --heartbeat 300ms --suspect 5s --isolation 10s --lease 10s --in-flight 10s --slot-timeout 10s
 for n in 1 2; do
 	install_application $n
-	hosts_serve_commands $n "machine$n"
+	hosts_serve_commands $n "${names[n]}"
 done
 on_leader 'ringfence setup service data --mkfs ext4 --mount /srv/data --unit app --check-command "test ! -e /run/hung" --yes
 	ringfence service set data start-timeout=10s same-files=/etc/app.conf "config-test=test ! -e /etc/app.typo"'
