@@ -68,6 +68,7 @@ static bool is_limit_reached(const struct rf_core *c, const struct volume *v)
  */
 static bool is_failed_move(const struct volume *v, enum rf_impairment_kind kind)
 {
+	rf_assert(rf_owns_epoch(v));
 	for (uint32_t i = 0; i < RF_PAST_HANDOVERS; i++)
 		if (v->policy.handover[i].epoch == v->leadership.history.prev_epoch)
 			return false;

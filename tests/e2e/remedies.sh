@@ -31,7 +31,7 @@ expect_hook_cure() {
 	lab_await_verdict "$2"
 	expect_exit 0 tool $standby status
 	expect_output "$3: The hook own cannot run"
-	say fi >>"$LAB/hooks$standby/own"
+	say 'fi' >>"$LAB/hooks$standby/own"
 	await_protection
 }
 expect_hook_cure promote 'NOT protected: . cannot run a hook that a takeover needs' rehearsal-fails

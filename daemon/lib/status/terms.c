@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Translates released values into terms. See terms.h. ringfence-json(7) lists the pairs. */
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 
-#include "daemon/lib/sys/text.h"
 #include "terms.h"
 
 static const struct term {
@@ -34,12 +34,12 @@ const char *rf_get_term(const char *key, const char *value, char *buffer, size_t
 
 	*buffer = 0;
 	for (const char *word = value; *word;) {
-		const size_t length = strcspn(word, ",:");
+		const size_t length = strcspn(word, ",:"), used = strlen(buffer);
 		const char *term = find_term(key, word, length);
 
 		has_term |= term != NULL;
-		rf_append(buffer, bytes, "%.*s%.1s", (int)(term ? strlen(term) : length),
-			  term ?: word, word + length);
+		snprintf(buffer + used, bytes - used, "%.*s%.1s",
+			 (int)(term ? strlen(term) : length), term ?: word, word + length);
 		word += length + (word[length] != 0);
 	}
 	return has_term ? buffer : value;
