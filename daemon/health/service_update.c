@@ -63,8 +63,9 @@ static void update_leader_view(struct volume_state *m, struct rf_local_service *
 	bool has_changed;
 
 	get_leader_facts(&f, m, s, now_ns);
-	/* Before the first report to a restarted daemon, the request may be an old one. */
-	if (s->report.state && f.record.serial && f.record.serial != s->request_serial) {
+	/* Until a restarted daemon has a leader's report, the request may be an old one. */
+	if (s->taken_up_ns > f.since_ns && f.record.serial &&
+	    f.record.serial != s->request_serial) {
 		s->request_serial = f.record.serial;
 		s->request_ns = now_ns;
 		s->is_requested = true;

@@ -55,10 +55,14 @@ static void derive_without_report(struct rf_service_view *v, const struct rf_loc
 static enum rf_run_state get_reported_state(const struct rf_service_report *r,
 					    const struct rf_leader_facts *f)
 {
+	if (f->wanted > RF_WANTED_RUNNING && r->problem == RF_PROBLEM_STOP)
+		return r->state;
+	/* A stopped service stays stopped while a new leader mounts its filesystems. */
 	if (f->wanted > RF_WANTED_RUNNING)
-		return r->state == RF_RUN_STOPPED || r->problem == RF_PROBLEM_STOP ? r->state
-		       : r->state == RF_RUN_STARTING && !f->record.serial ? RF_RUN_STOPPED
-									  : RF_RUN_STOPPING;
+		return r->state == RF_RUN_STOPPED ||
+				       (!f->record.serial && r->state != RF_RUN_RUNNING)
+			       ? RF_RUN_STOPPED
+			       : RF_RUN_STOPPING;
 	if (r->state != RF_RUN_STOPPED)
 		return r->state;
 	/* `ringfence setup` and the failover test hold a service that should run. */

@@ -122,6 +122,8 @@ static void stopped_service_never_moves(void **state)
 	report_state(RF_RUN_FAILED, RF_PROBLEM_START);
 	service.report.flags = RF_REPORT_WANTS_MOVE;
 	facts.wanted = RF_WANTED_STOPPED;
+	expect_after(0, false, RF_RUN_STOPPED, 0);
+	facts.record.serial = 1;
 	expect_after(0, false, RF_RUN_STOPPING, 0);
 	assert_false(wants_move);
 	expect_after(31, true, RF_RUN_FAILED, RF_PROBLEM_SILENT);
