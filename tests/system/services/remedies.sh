@@ -150,7 +150,7 @@ volume_full() {
 failed_move() {
 	expect_exit 0 on "$OTHER" sh -c 'echo "exit 1" >/run/start'
 	expect_exit 1 on "$HOST" ringfence move data
-	expect_output "data did not start on machine$OTHER, and now runs on machine$HOST\. .*app\.service"
+	expect_output "data did not start on ${names[OTHER]}, and now runs on ${names[HOST]}\. .*app\.service"
 	await_verdict "^CRITICAL: data runs on machine$HOST\. NOT protected: machine$OTHER failed to start a service"
 	expect_exit 0 on "$OTHER" rm /run/start
 	run_remedy "$OTHER"

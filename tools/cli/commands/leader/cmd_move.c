@@ -274,7 +274,7 @@ static int judge_start(struct move_plan *p, const struct control_status *s,
 	if (v->has_leader && v->owner != p->to.node)
 		return fail(RF_EXIT_NO, "%s did not start on %s, and %s %s. %s", p->name,
 			    p->to.name, is_up ? "now runs on" : "does not run on",
-			    v->owner_host,
+			    v->owner == p->from.node ? p->from.name : v->owner_host,
 			    *p->failure ? p->failure
 					: "Run `ringfence history` to find the cause.");
 	p->is_verified = is_up;
