@@ -144,7 +144,7 @@ invocation=$(worker)
 for n in 1 2; do
 	on $n sh -c "echo 'unti = x' >>$file; systemctl daemon-reload; systemctl -q enable web"
 done
-must 30 "the status names the line" status_says "$HOST" 'web.conf:[0-9]+: Unknown key "unti"'
+must 30 "the status names the line" status_says "$HOST" 'web.conf:[0-9]+: Unknown key .unti.'
 expect_exit 78 on "$HOST" ringfence service show web
 expect_output '^unit = web.service'
 reboot_standby
