@@ -154,6 +154,7 @@ dependent_units() {
 	expect_output "On machine$OTHER, backup.timer belongs to the service"
 	expect_output 'index.service names /srv/data, but does not move'
 	expect_exit 0 on "$OTHER" grep -x 'job = dump.timer' /etc/ringfence/services/data.conf
+	expect_exit 1 on "$OTHER" grep dump.service /etc/ringfence/services/data.conf
 	runs_only_on_leader
 	move
 	runs_only_on_leader

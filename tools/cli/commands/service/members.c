@@ -324,13 +324,21 @@ static int add_dependent_units(struct setup *s, bool warns)
 
 /* ---- The whole list ---- */
 
-/* Returns true if a timer of the service starts this oneshot unit, which then is a job. */
-static bool is_job_unit(const struct setup *s, struct rf_bus_object *o)
+/*
+ * Returns true if a timer of the service starts this unit, which then is a job. systemd unloads
+ * an idle timer at once, so TriggeredBy= of the unit may omit it.
+ */
+static bool is_job_unit(const struct setup *s, const char *unit, struct rf_bus_object *o)
 {
-	for (unsigned i = 0; i < s->wanted.jobs; i++)
-		if (has_relation(o, "Unit.TriggeredBy", s->wanted.job[i]))
-			return !rf_bus_get_number(o, "Service.RemainAfterExit", 'b');
-	return false;
+	bool is_triggered = false;
+
+	for (unsigned i = 0; !is_triggered && i < s->wanted.jobs; i++) {
+		struct rf_bus_object timer = systemd_open_unit(s->wanted.job[i]);
+
+		is_triggered = has_relation(&timer, "Unit.Triggers", unit);
+		o->has_failed |= systemd_close_unit(&timer, s->wanted.job[i]) != 0;
+	}
+	return is_triggered && !rf_bus_get_number(o, "Service.RemainAfterExit", 'b');
 }
 
 int setup_resolve_units(struct setup *s)
@@ -355,7 +363,7 @@ int setup_resolve_units(struct setup *s)
 			}
 			o = systemd_open_unit(unit);
 			rf_bus_get_text(&o, "Unit.Id", id);
-			is_job = is_job_unit(s, &o);
+			is_job = is_job_unit(s, id, &o);
 			rc = systemd_close_unit(&o, unit) ?: is_job ? 0 : setup_add_unit(s, id);
 			if (is_job)
 				note("%s is a job, so it runs only when its timer is due.",
