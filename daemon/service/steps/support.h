@@ -66,7 +66,7 @@ struct step_keeper {
 /* Starts a keeper (see step_records.h) unless it runs, and waits until it is prepared. */
 enum rf_step_result step_start_keeper(const struct step_keeper *k,
 				      char text[RF_STEP_TEXT_BYTES]);
-/* Keeps the load of the CPUs from delaying this process, if the host permits that. */
+/* Keeps CPU load and paging from delaying this process, if the host permits that. */
 void step_raise_priority(void);
 
 /* Sends a request to the daemon, and passes the rows of the reply to `row`. */
