@@ -91,7 +91,7 @@ class Floor:
             shell.process.communicate()
 
     def measure_move(self, old: Host, new: Host) -> float:
-        """Return the outage of a stop on one host and a start on the other."""
+        """Return the outage of a stop and a writeback on one host, and a start on the other."""
         with self.serve(old, new) as (old_shell, new_shell):
             start = time.monotonic()
             old_shell.run(STOP)

@@ -22,6 +22,9 @@ PHASES = {
 # for fast_io_fail_tmo (multipath.conf(5)). Each is 5 s by default.
 ISCSI_TIMEOUTS_S = 15
 SHORT_TIMEOUTS_S = 4
+# The outage of these events should not exceed this multiple of its floor.
+GOALS = {"ringfence move": 1.5, "The leader reboots": 1.5, "The LAN cable is pulled": 2.0, "The leader is paused": 1.2,
+         "The leader loses power": 1.2}
 
 
 class Sample(NamedTuple):

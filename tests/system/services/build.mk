@@ -21,7 +21,7 @@ check-services-stock: test-programs
 	@SLOW=1 tests/lib/run services-stock tests/system/services/profiles.sh tests/system/services/stock.sh tests/system/services/adoption.sh tests/system/services/mail.sh
 
 # check-services-examples tests a container and a libvirt guest. check-services-vm tests each
-# fence, LVM and NFS in a virtual machine.
+# fence and LVM in a virtual machine.
 check-services-examples check-services-vm: check-services-%: test-programs
 	@VM=$(firstword $(VM)) tests/lib/run services-$* tests/system/services/$*.sh
 
