@@ -237,7 +237,7 @@ static void note_stop_progress(void *progress, const char *awaited)
 
 static int control_leader_target(const char *verb, const char *volume)
 {
-	char target[UNIT_NAME_BYTES];
+	char target[RF_SERVICE_UNIT_BYTES];
 	const struct host_command command = {.argv = HOST_ARGV("systemctl", verb, "--", target),
 					     .timeout_ms = SERVICE_START_MS};
 	int status;

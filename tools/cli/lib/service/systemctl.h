@@ -5,14 +5,14 @@
 
 #include <stdint.h>
 
-#include "daemon/service/service_list.h"
+#include "daemon/service/definition.h"
 #include "daemon/service/systemd_bus.h"
 
 #define SYSTEMCTL_QUERY_S 30
 
 /* Holds the properties of a systemd unit. See org.freedesktop.systemd1(5). */
 struct unit_state {
-	char name[UNIT_NAME_BYTES];
+	char name[RF_SERVICE_UNIT_BYTES];
 	char load[24], active[24], sub[32], result[24], text[256];
 	uint32_t job; /* Holds the ID of a running or queued job, or 0 if there is none. */
 	/* Hold si_code and si_status (waitid(2)) of the last main process. */
