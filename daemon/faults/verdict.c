@@ -614,13 +614,20 @@ static void explain_wanted_state(struct rf_verdict *v, const struct rf_verdict_i
 		*v->runs_on = 0;
 }
 
+/* A node that could not run the services only delays its campaign (rule READY_FIRST). */
+static bool would_campaign(enum rf_obstacle o)
+{
+	return rf_obstacles[o].effect <= RF_EFFECT_LAST_RESORT || o == RF_OBSTACLE_NO_SERVICE ||
+	       o == RF_OBSTACLE_OTHER_IDS || o == RF_OBSTACLE_CANNOT_START;
+}
+
 bool rf_verdict_has_successor(const struct rf_verdict_input *in)
 {
 	struct rf_verdict unused;
 
 	for_each_node (in, n)
 		if (n != &in->node[in->leader] && n->is_known &&
-		    rf_obstacles[n->condition.obstacle].effect <= RF_EFFECT_LAST_RESORT)
+		    would_campaign(n->condition.obstacle))
 			return !check_survivor_quorum(&unused, in);
 	return false;
 }
