@@ -42,7 +42,7 @@ int failover_plan_services(struct json_object *services, const struct rf_config 
 		}
 		row = service_survey_data_use(&check.service);
 		json_object_object_add(services, s->name, row);
-		/* A profile knows the ports. For another server, its first port stands for all.
+		/* A profile knows the ports. For another server, only its first port is tested.
 		 */
 		if (check.profiles.count || check.service.check_port)
 			json_object_object_del(row, "port");

@@ -219,7 +219,7 @@ static const char *find_unit_owner(const struct setup *s, char text[OWNER_BYTES]
 	return *text ? text : DEFAULT_OWNER;
 }
 
-/* The leader need not be the host on which somebody has prepared the directory. */
+/* The leader need not be the host on which the administrator has prepared the directory. */
 static const char *find_owner(const struct setup *s, const char *directory,
 			      char text[OWNER_BYTES])
 {

@@ -168,7 +168,7 @@ int setup_run_step(struct setup *s);
 /* Describes the role of this host, and what a step has done. */
 struct setup_outcome {
 	bool is_leader, is_installed, is_running;
-	bool is_stopped; /* Somebody has stopped the service or one of its units. */
+	bool is_stopped; /* The service or one of its units was stopped on purpose. */
 };
 /* Returns true if the file `name` exists in the service's directory in /run. */
 bool setup_has_run_file(const struct setup *s, const char *name);
