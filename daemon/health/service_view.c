@@ -11,7 +11,7 @@
 
 #define SILENCE_NS (RF_SUPERVISE_SILENCE_MS * RF_MS_NS)
 #define SILENCE_TEXT "ringfence-supervisor has not reported for 30 s."
-_Static_assert(RF_SUPERVISE_SILENCE_MS == 30000, "SILENCE_TEXT states this time.");
+static_assert(RF_SUPERVISE_SILENCE_MS == 30000, "SILENCE_TEXT states this time.");
 
 enum rf_wanted rf_derive_wanted(const struct rf_wanted_state *record)
 {

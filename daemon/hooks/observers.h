@@ -38,7 +38,7 @@ typedef void rf_observer_fn(void *ctx, const struct rf_observer_report *report);
 /* Sends a finding to the daemon, and waits while the socket is full. */
 void rf_observer_send(const struct rf_observer_report *report);
 /* Runs the rehearsal with the hook settings that were current when it was forked. */
-__attribute__((noreturn)) void rf_rehearsal_main(void);
-__attribute__((noreturn)) void rf_target_watch_main(void);
+[[noreturn]] void rf_rehearsal_main(void);
+[[noreturn]] void rf_target_watch_main(void);
 
 #endif

@@ -6,7 +6,6 @@
 #ifndef RF_DAEMON_NODE_SERVICES_H
 #define RF_DAEMON_NODE_SERVICES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ringfence/annex.h"

@@ -37,7 +37,7 @@ static struct {
 	char cause[RF_CONFIG_CAUSE_BYTES]; /* "" = no mistake. */
 } file_check;
 
-__attribute__((noreturn)) static void report_disk_conflict(const struct rf_config *c, int fd)
+[[noreturn]] static void report_disk_conflict(const struct rf_config *c, int fd)
 {
 	struct rf_area_volumes *volumes = calloc(1, sizeof(*volumes));
 	struct rf_area *area = calloc(1, sizeof(*area));

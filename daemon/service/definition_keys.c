@@ -12,12 +12,12 @@
 #define HOUR_MS 3600000u
 
 #define FIELD_BYTES(field) sizeof(((struct rf_service *)0)->field)
-#define VALUE(key, kind, field, ...)                                                       \
-	{                                                                                  \
-		.name = key, .type = &service_type_##kind,                                 \
-		.offset = offsetof(struct rf_service, field), .bytes = FIELD_BYTES(field), \
-		__VA_ARGS__                                                                \
-	}
+#define VALUE(key, kind, field, ...)                   \
+	{.name = key,                                  \
+	 .type = &service_type_##kind,                 \
+	 .offset = offsetof(struct rf_service, field), \
+	 .bytes = FIELD_BYTES(field),                  \
+	 __VA_ARGS__}
 #define LIST(key, kind, field, count)                                                  \
 	VALUE(key, kind, field[0], .count_offset = offsetof(struct rf_service, count), \
 	      .capacity = FIELD_BYTES(field) / FIELD_BYTES(field[0]))
@@ -53,9 +53,9 @@ const struct service_key service_keys[] = {
 	{0},
 };
 
-_Static_assert(sizeof(service_keys) / sizeof(*service_keys) <= SERVICE_KEYS_MAX,
-	       "too many keys");
-_Static_assert(RF_SERVICE_ERROR_BYTES == RF_SYNTAX_ERROR_BYTES, "the buffers are shared");
+static_assert(sizeof(service_keys) / sizeof(*service_keys) <= SERVICE_KEYS_MAX,
+	      "too many keys");
+static_assert(RF_SERVICE_ERROR_BYTES == RF_SYNTAX_ERROR_BYTES, "the buffers are shared");
 
 static void set_defaults(struct rf_service *s)
 {

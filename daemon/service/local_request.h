@@ -6,7 +6,6 @@
 #ifndef RF_DAEMON_SERVICE_LOCAL_REQUEST_H
 #define RF_DAEMON_SERVICE_LOCAL_REQUEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "definition.h"

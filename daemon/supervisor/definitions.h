@@ -4,8 +4,6 @@
 #ifndef RF_DAEMON_SUPERVISOR_DEFINITIONS_H
 #define RF_DAEMON_SUPERVISOR_DEFINITIONS_H
 
-#include <stdbool.h>
-
 /* Notices changed files, and replaces or frees the services that are ready for it. */
 void definitions_maintain(void);
 /* Makes the next pass read the files. */

@@ -14,7 +14,7 @@
 #include "ringfence/error.h"
 
 /* The process exits when the supervisor does, but not in the middle of a task. */
-__attribute__((noreturn)) static void serve_tasks(const struct task_context *context)
+[[noreturn]] static void serve_tasks(const struct task_context *context)
 {
 	static struct task_reply reply;
 	struct task_request request;

@@ -66,6 +66,6 @@ struct rf_disk_event {
 	__u8 service_bytes, state_bytes, user_bytes, text_bytes;
 } __attribute__((packed));
 
-_Static_assert(sizeof(struct rf_disk_event) == 22, "event");
+static_assert(sizeof(struct rf_disk_event) == 22, "event");
 
 #endif

@@ -342,26 +342,26 @@ struct rf_wire_service_request {
 	(40u + 8u + sizeof(struct rf_wire_envelope) + sizeof(struct rf_wire_report) + \
 	 sizeof(struct rf_wire_report_details) + RF_WIRE_TAG_BYTES)
 
-_Static_assert(RF_WIRE_PACKET_BYTES <= 1280, "A packet must fit the minimum MTU of RFC 8200");
-_Static_assert(sizeof(struct rf_wire_condition) == 40, "condition");
-_Static_assert(sizeof(struct rf_wire_report) <= RF_MESSAGE_BYTES, "report");
-_Static_assert(sizeof(struct rf_wire_presence) <= sizeof(struct rf_wire_report), "presence");
-_Static_assert(sizeof(struct rf_wire_service) == 853, "service");
-_Static_assert(sizeof(struct rf_wire_move) == 216, "move");
-_Static_assert(sizeof(struct rf_wire_service_request) == 522, "service request");
-_Static_assert(sizeof(struct rf_wire_envelope) == 48, "envelope");
-_Static_assert(sizeof(struct rf_wire_entry) == 12, "entry");
-_Static_assert(sizeof(struct rf_wire_heartbeat) == 60, "heartbeat");
-_Static_assert(sizeof(struct rf_wire_prevote) == 24, "prevote");
-_Static_assert(sizeof(struct rf_wire_vote) == 32, "vote");
-_Static_assert(sizeof(struct rf_wire_closed) == 16, "closed");
-_Static_assert(sizeof(struct rf_wire_released) == 16, "released");
-_Static_assert(sizeof(struct rf_wire_heartbeat) +
-			       RF_HEARTBEAT_ENTRIES * sizeof(struct rf_wire_entry) <=
-		       sizeof(struct rf_wire_report),
-	       "A heartbeat must fit in RF_WIRE_PACKET_BYTES");
-_Static_assert(sizeof(struct rf_wire_envelope) + RF_MESSAGE_BYTES + RF_WIRE_TAG_BYTES <=
-		       RF_DATAGRAM_BYTES,
-	       "A message must fit in one datagram");
+static_assert(RF_WIRE_PACKET_BYTES <= 1280, "A packet must fit the minimum MTU of RFC 8200");
+static_assert(sizeof(struct rf_wire_condition) == 40, "condition");
+static_assert(sizeof(struct rf_wire_report) <= RF_MESSAGE_BYTES, "report");
+static_assert(sizeof(struct rf_wire_presence) <= sizeof(struct rf_wire_report), "presence");
+static_assert(sizeof(struct rf_wire_service) == 853, "service");
+static_assert(sizeof(struct rf_wire_move) == 216, "move");
+static_assert(sizeof(struct rf_wire_service_request) == 522, "service request");
+static_assert(sizeof(struct rf_wire_envelope) == 48, "envelope");
+static_assert(sizeof(struct rf_wire_entry) == 12, "entry");
+static_assert(sizeof(struct rf_wire_heartbeat) == 60, "heartbeat");
+static_assert(sizeof(struct rf_wire_prevote) == 24, "prevote");
+static_assert(sizeof(struct rf_wire_vote) == 32, "vote");
+static_assert(sizeof(struct rf_wire_closed) == 16, "closed");
+static_assert(sizeof(struct rf_wire_released) == 16, "released");
+static_assert(sizeof(struct rf_wire_heartbeat) +
+			      RF_HEARTBEAT_ENTRIES * sizeof(struct rf_wire_entry) <=
+		      sizeof(struct rf_wire_report),
+	      "A heartbeat must fit in RF_WIRE_PACKET_BYTES");
+static_assert(sizeof(struct rf_wire_envelope) + RF_MESSAGE_BYTES + RF_WIRE_TAG_BYTES <=
+		      RF_DATAGRAM_BYTES,
+	      "A message must fit in one datagram");
 
 #endif

@@ -7,7 +7,7 @@
 FUZZ_DIR := build/fuzz
 FUZZERS := fuzz_config fuzz_control fuzz_core fuzz_datagram fuzz_message fuzz_name \
 	fuzz_lock_record fuzz_lvm fuzz_plugin fuzz_record fuzz_rows fuzz_service_log
-FUZZ_CFLAGS := -std=gnu11 -O1 -g -Iinclude -I. -D_GNU_SOURCE \
+FUZZ_CFLAGS := -std=gnu23 -O1 -g -Iinclude -I. -D_GNU_SOURCE \
 	-fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
 # These variables list the sources and libraries of each fuzzer. They end in the fuzzer's name.
 FUZZ_CODEC := $(patsubst %.c,$(FUZZ_DIR)/%.o,$(call rf_sources,daemon/lib/format))

@@ -6,7 +6,6 @@
 #ifndef RF_DAEMON_LIB_AREA_SERVICE_LOG_H
 #define RF_DAEMON_LIB_AREA_SERVICE_LOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ringfence/annex.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Translates released values into terms. See terms.h. ringfence-json(7) lists the pairs. */
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -106,8 +106,7 @@ static bool hide_volume(const struct rf_service *s)
 	return is_hidden && !setenv("TMPDIR", PRIVATE_TMPDIR, 1);
 }
 
-__attribute__((noreturn)) static void execute_script(const struct rf_script *run,
-						     const char *text)
+[[noreturn]] static void execute_script(const struct rf_script *run, const char *text)
 {
 	const int oom = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
 	sigset_t none;

@@ -60,7 +60,7 @@ static void send_query(struct address_keeper *k)
 /* The listening socket outlives a restart, so SO_PEERCRED would name an earlier daemon. */
 static void note_replying_daemon(struct address_keeper *k)
 {
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct ucred))];
+	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct ucred))];
 	struct msghdr m = {.msg_control = control, .msg_controllen = sizeof(control)};
 	struct ucred sender;
 

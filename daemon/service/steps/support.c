@@ -194,7 +194,7 @@ int step_start_detached(const char *const *argv, const char *pid_record)
 }
 
 /* Writes an empty string to `report` once the keeper is prepared, and otherwise a message. */
-__attribute__((noreturn)) static void run_keeper(const struct step_keeper *k, int report)
+[[noreturn]] static void run_keeper(const struct step_keeper *k, int report)
 {
 	const int lock = open(k->lock, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	char text[RF_STEP_TEXT_BYTES] = "";
@@ -213,8 +213,8 @@ __attribute__((noreturn)) static void run_keeper(const struct step_keeper *k, in
 }
 
 /* Runs in an intermediate process, which passes the keeper's report on and exits. */
-__attribute__((noreturn)) static void launch_keeper(const struct step_keeper *k,
-						    char text[RF_STEP_TEXT_BYTES])
+[[noreturn]] static void launch_keeper(const struct step_keeper *k,
+				       char text[RF_STEP_TEXT_BYTES])
 {
 	int report[2];
 	const pid_t pid =

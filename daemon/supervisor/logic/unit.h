@@ -8,7 +8,6 @@
 #ifndef RF_DAEMON_SUPERVISOR_LOGIC_UNIT_H
 #define RF_DAEMON_SUPERVISOR_LOGIC_UNIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum unit_activity {

@@ -3,8 +3,6 @@
 #ifndef RF_TOOLS_CLI_COMMANDS_LEADER_BALANCE_H
 #define RF_TOOLS_CLI_COMMANDS_LEADER_BALANCE_H
 
-#include <stdbool.h>
-
 #include "daemon/service/placement.h"
 
 /* Describes a volume, or a group of volumes that move together. */

@@ -4,7 +4,6 @@
 #define RF_TOOLS_CLI_LIB_SERVICE_COPY_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 
 /* Appends the name and the text of each service of this host to a JSON array. */
 void service_export_all(struct json_object *list);
