@@ -245,8 +245,7 @@ void rf_get_volume_verdict(struct rf_verdict *verdict, const struct volume_state
 	get_verdict_input(&in, m);
 	if (!m->first_service)
 		rf_verdict_decide(verdict, &in);
-	rf_each_local_service(m, s)
-	{
+	rf_each_local_service (m, s) {
 		judge_service(&v, &in, m, s);
 		if (s == m->first_service ||
 		    get_verdict_severity(&v) > get_verdict_severity(verdict))

@@ -53,8 +53,7 @@ static bool describe_placement(struct rf_placement *p, const struct daemon *d)
 
 		rf_volume_core_view(&d->volume_state[i], &v);
 		leader[i] = v.owner;
-		rf_each_local_service(&d->volume_state[i], s)
-		{
+		rf_each_local_service (&d->volume_state[i], s) {
 			service[p->services++] = (struct rf_placed_service){
 				s->report.name, s->report.prefer, s->report.apart,
 				get_group_index(d, i)};
@@ -116,8 +115,7 @@ static bool wants_failback(const struct volume_state *m)
 	bool is_wanted = false;
 
 	rf_core_self(rf_node_core(m->area_state->node), &self);
-	rf_each_local_service(m, s)
-	{
+	rf_each_local_service (m, s) {
 		if (!rf_service_is_settled(&s->view))
 			return false;
 		is_wanted |=

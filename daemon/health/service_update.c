@@ -130,8 +130,7 @@ void rf_supervision_update_set(struct volume_state *m)
 	struct rf_service_set set = {0};
 
 	m->takeover.is_volume_full = false;
-	rf_each_local_service(m, s)
-	{
+	rf_each_local_service (m, s) {
 		const uint32_t flags = s->report.flags;
 
 		set.count += set.count < UINT8_MAX;
@@ -149,8 +148,7 @@ static void summarize_leader_views(struct volume_state *m)
 	const struct rf_local_service *failed = NULL;
 	bool is_down = false;
 
-	rf_each_local_service(m, s)
-	{
+	rf_each_local_service (m, s) {
 		if (s->view.epoch != m->epoch)
 			return;
 		is_down |= !rf_service_is_settled(&s->view);
@@ -173,8 +171,7 @@ static void summarize_leader_views(struct volume_state *m)
 void rf_supervision_update(struct volume_state *m, uint64_t now_ns)
 {
 	rf_supervision_update_set(m);
-	rf_each_local_service(m, s)
-	{
+	rf_each_local_service (m, s) {
 		if (m->role == RF_ROLE_ACTIVE)
 			update_leader_view(m, s, now_ns);
 		update_own_finding(m, s, now_ns);
@@ -188,8 +185,7 @@ void rf_supervision_update_network(struct daemon *d, uint64_t now_ns)
 	*d->gateway_fault = 0;
 	d->lacks_service_link = false;
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		rf_each_local_service(&d->volume_state[i], s)
-		{
+		rf_each_local_service (&d->volume_state[i], s) {
 			const struct rf_service_report *r = &s->report;
 
 			if (now_ns > s->reported_ns + RF_SUPERVISE_SILENCE_MS * RF_MS_NS ||

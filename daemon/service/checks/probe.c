@@ -86,7 +86,7 @@ static bool is_proxy(const struct rf_service_address *a, const struct rf_gateway
 	struct in6_addr ip = a->ip;
 
 	for (unsigned bit = a->prefix; bit < count_address_bits(a); bit++)
-		ip.s6_addr[bit / 8] &= (uint8_t) ~(0x80 >> bit % 8);
+		ip.s6_addr[bit / 8] &= (uint8_t)~(0x80 >> bit % 8);
 	inet_ntop(a->family, &ip, network.address, sizeof(network.address));
 	rf_gateway_list_owners(&network, NEIGHBOR_TIMEOUT_MS, &owners);
 	for (unsigned i = 0; i < owners.count; i++)

@@ -17,10 +17,7 @@
 #define PROFILE_FILE_BYTES 32768u
 #define INSTALLED_PROFILES "/share/ringfence/profiles"
 #define SERVICE_PLACEHOLDER "@SERVICE@"
-#define PROFILE_KEY(name, field)                                \
-	{                                                       \
-		name, offsetof(struct rf_server_profile, field) \
-	}
+#define PROFILE_KEY(name, field) {name, offsetof(struct rf_server_profile, field)}
 #define reject_profile(error, ...) \
 	rf_errmsg(error, RF_SERVICE_ERROR_BYTES, -EINVAL, __VA_ARGS__)
 

@@ -111,8 +111,7 @@ static void report_planned_storage(const struct init_plan *p, struct json_object
 							 : "the start of the data device");
 	out_text(plan, "quorum", quorum_rule_name(p->format.super.quorum));
 	if (!p->is_pool && !p->shared_area)
-		print_plan_item("Quorum rule",
-				"The last running host can lead alone.");
+		print_plan_item("Quorum rule", "The last running host can lead alone.");
 	out_text(plan, "fence", p->fence->list);
 	print_plan_item("Fence", "%s: %s", p->fence->list,
 			p->is_pool && p->fence->has_reservation

@@ -37,9 +37,7 @@ static bool unmounts, returns_early;
 		 OPT_FLAG,                                                                 \
 		 &returns_early,                                                           \
 		 NULL},                                                                    \
-	{                                                                                  \
-		0                                                                          \
-	}
+		{0}
 
 static const struct opt stop_opts[] = {
 	{"unmount", NULL, "Also unmount the filesystems of the service", OPT_FLAG, &unmounts,

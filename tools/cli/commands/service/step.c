@@ -15,10 +15,7 @@
 #include "tools/cli/lib/service/await.h"
 #include "tools/common/control_client.h"
 
-#define FLAG(name)                                  \
-	{                                           \
-#name, offsetof(struct setup, name) \
-	}
+#define FLAG(name) {#name, offsetof(struct setup, name)}
 
 static const struct {
 	const char *key;

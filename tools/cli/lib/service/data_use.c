@@ -55,7 +55,8 @@ int service_list_data_directories(const struct rf_service *s, struct json_object
 
 	if (rf_profiles_load(&set, s, error))
 		return fail(RF_EXIT_CONFIG, "%s", error);
-	for (const struct rf_server_profile *p = set.profile; p < set.profile + set.count; p++) {
+	for (const struct rf_server_profile *p = set.profile; p < set.profile + set.count;
+	     p++) {
 		if (!*p->data_directory)
 			continue;
 		if (rf_profile_query(s, p, p->data_directory, output, error))
@@ -96,11 +97,13 @@ int service_check_data_directories(const struct rf_service *s, bool *is_known)
 		else
 			outside = path;
 	if (!rc && outside)
-		rc = fail(*is_known ? RF_EXIT_CANNOT_TELL : RF_EXIT_UNSAFE,
-			  "Service %s keeps data in %s, which is not on volume %s, so each host "
-			  "would serve its own data. Put that directory on the volume with --mount "
-			  "or --bind, or correct the configuration of the server.",
-			  s->name, outside, s->volume);
+		rc = fail(
+			*is_known ? RF_EXIT_CANNOT_TELL : RF_EXIT_UNSAFE,
+			"Service %s keeps data in %s, which is not on volume %s, so each host "
+			"would serve its own data. Put that directory on the volume with "
+			"--mount "
+			"or --bind, or correct the configuration of the server.",
+			s->name, outside, s->volume);
 	json_object_put(list);
 	return rc;
 }

@@ -24,8 +24,8 @@ int service_list_data_directories(const struct rf_service *s, struct json_object
 /* Returns true if a path leads into a mount or a bind mount of the service. */
 bool service_covers_path(const struct rf_service *s, const char *path);
 /*
- * Checks that those directories are on the volume, unless the service has no mount. Stores whether
- * any of them is, in which case another one outside gives RF_EXIT_CANNOT_TELL.
+ * Checks that those directories are on the volume, unless the service has no mount. Stores
+ * whether any of them is, in which case another one outside gives RF_EXIT_CANNOT_TELL.
  */
 int service_check_data_directories(const struct rf_service *s, bool *is_known);
 
