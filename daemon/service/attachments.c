@@ -17,7 +17,7 @@
 #define REMOVE_LINE "Remove the line, and run `systemctl daemon-reload`."
 
 struct search {
-	const struct rf_service *service;
+	const struct rf_service *service, *installed;
 	char *const *devices;
 	char *error;
 	struct libmnt_fs **mount; /* Holds the entries of mountinfo. */
@@ -275,13 +275,14 @@ static dev_t find_covered_directory(const struct search *c, struct libmnt_fs *fs
  * Returns true for a mount on a directory of the service, and for a copy that the kernel has
  * propagated to a bind mount of a parent directory (mount_namespaces(7)).
  */
-static bool is_on_service_directory(const struct search *c, struct libmnt_fs *fs)
+static bool is_on_service_directory(const struct search *c, const struct rf_service *s,
+				    struct libmnt_fs *fs)
 {
 	char covered[PATH_MAX], inner[PATH_MAX], path[PATH_MAX];
 	const dev_t parent = find_covered_directory(c, fs, covered);
 	const char *directory;
 
-	for (unsigned i = 0; (directory = rf_service_directory(c->service, i)); i++) {
+	for (unsigned i = 0; (directory = rf_service_directory(s, i)); i++) {
 		resolve_directory(directory, path);
 		if (!strcmp(mnt_fs_get_target(fs), path))
 			return true;
@@ -353,17 +354,19 @@ static int check_current_mount(const struct search *c, struct libmnt_fs *fs)
 				    "%s belongs to volume %s, but is mounted on %s without the "
 				    "fence. Run `umount %s`.",
 				    mnt_fs_get_source(fs), c->service->volume, target, target);
-	if (is_on_service_directory(c, fs))
+	if (is_on_service_directory(c, c->service, fs) ||
+	    is_on_service_directory(c, c->installed, fs))
 		return 0;
 	for (unsigned i = 0; !rc && (directory = rf_service_directory(c->service, i)); i++)
 		rc = check_mount_against_directory(c, fs, directory);
 	return rc;
 }
 
-int rf_service_check_mounts(const struct rf_service *s, char *const *devices,
-			    char error[RF_SERVICE_ERROR_BYTES])
+int rf_service_check_mounts(const struct rf_service *s, const struct rf_service *installed,
+			    char *const *devices, char error[RF_SERVICE_ERROR_BYTES])
 {
-	struct search c = {.service = s, .devices = devices, .error = error};
+	struct search c = {
+		.service = s, .installed = installed, .devices = devices, .error = error};
 	char path[PATH_MAX];
 	int rc;
 

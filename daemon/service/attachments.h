@@ -15,9 +15,12 @@
 /* Checks /etc/fstab, including its lines with noauto. */
 int rf_service_check_fstab(const struct rf_service *s, char *const *devices,
 			   char error[RF_SERVICE_ERROR_BYTES]);
-/* Checks the current mounts of this host. */
-int rf_service_check_mounts(const struct rf_service *s, char *const *devices,
-			    char error[RF_SERVICE_ERROR_BYTES]);
+/*
+ * Checks the current mounts of this host. `installed` is the definition that `s` will replace,
+ * or `s` itself. Its mounts are not foreign.
+ */
+int rf_service_check_mounts(const struct rf_service *s, const struct rf_service *installed,
+			    char *const *devices, char error[RF_SERVICE_ERROR_BYTES]);
 
 /* Returns the rest of `path` if it is `directory` or is below it, and NULL otherwise. */
 const char *rf_path_below(const char *directory, const char *path);

@@ -24,14 +24,18 @@ static void check_table(const char *file, const char *table, const char *expecte
 {
 	static const char definition[] = "[service data]\nvolume = vol0\nvg = my-vg\n"
 					 "mount = lv:/rf-test/data\nbind = up:/rf-test/www\n";
-	static struct rf_service s;
+	static struct rf_service s, installed;
 	char error[RF_SERVICE_ERROR_BYTES] = "", path[PATH_MAX];
 	int rc;
 
 	assert_int_equal(rf_service_parse(&s, definition, strlen(definition), "", error), 0);
+	installed = s;
+	assert_int_equal(rf_service_set(&installed, "bind", "old:/rf-test/old", error), 0);
+	assert_int_equal(rf_service_set(&installed, "mount", "log:/rf-test/data/log", error),
+			 0);
 	assert_true(rf_text_file_write(rf_service_path(path, "%s", file), table, error) >= 0);
 	rc = strstr(file, "fstab") ? rf_service_check_fstab(&s, NULL, error)
-				   : rf_service_check_mounts(&s, NULL, error);
+				   : rf_service_check_mounts(&s, &installed, NULL, error);
 	if (rc != (expected ? -EEXIST : 0) || (expected && !strstr(error, expected)))
 		fail_msg("%s gives %d: %s", table, rc, error);
 	assert_int_equal(unlink(path), 0);
@@ -70,6 +74,11 @@ static void test_mountinfo(void **state)
 		{ROOT_MOUNT "3 1 8:1 /rf-test/database /x rw - ext4 /dev/sda1 rw\n", NULL},
 		{ROOT_MOUNT VOLUME_MOUNT
 		 "3 2 0:50 / /rf-test/data/p rw - rpc_pipefs sunrpc rw\n",
+		 NULL},
+		/* The change of the service drops a bind mount and a nested mount. */
+		{ROOT_MOUNT VOLUME_MOUNT
+		 "3 1 253:0 /old /rf-test/old rw - xfs /dev/dm-0 rw\n"
+		 "4 2 253:1 / /rf-test/data/log rw - xfs /dev/dm-1 rw\n",
 		 NULL},
 		/* The kernel has propagated the volume to a bind mount of its parent. */
 		{ROOT_MOUNT VOLUME_MOUNT "3 1 8:1 /rf-test /x rw - ext4 /dev/sda1 rw\n"

@@ -31,7 +31,7 @@ int failover_plan_services(struct json_object *services, const struct rf_config 
 
 		if (strcmp(s->volume, v->name))
 			continue;
-		rc = load_service(s->name) ?: service_check_attachments(&check.service, config) ?: service_check_data_directories(&check.service, &is_known);
+		rc = load_service(s->name) ?: service_check_attachments(&check.service, &check.service, config) ?: service_check_data_directories(&check.service, &is_known);
 		/* The new leader reports such a directory again. */
 		rc = rc == RF_EXIT_CANNOT_TELL ? 0 : rc;
 		if (rc || v->role != RF_ROLE_ACTIVE)

@@ -41,7 +41,7 @@ static void check_service(const struct doctor *d, const struct rf_service_entry 
 		doctor_report(DOCTOR_WARN, "services", s->name, NULL, "%s", e->problem);
 	if (!e->is_usable)
 		return;
-	if (service_find_attachment(s, &d->config, error))
+	if (service_find_attachment(s, s, &d->config, error))
 		doctor_report(DOCTOR_WARN, "services", s->name, NULL, "%s", error);
 	for (unsigned i = 0; !access("/sys/fs/selinux/enforce", F_OK) && i < s->mounts; i++)
 		check_mount_label(s->mount[i].path);

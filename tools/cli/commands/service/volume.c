@@ -179,5 +179,5 @@ static int check_programs(const struct setup *s)
 
 int setup_check_volume(const struct setup *s)
 {
-	return check_fences(s) ?: check_mount_sources(s) ?: check_link_targets(&s->wanted) ?: check_programs(s) ?: service_check_attachments(&s->wanted, &s->config);
+	return check_fences(s) ?: check_mount_sources(s) ?: check_link_targets(&s->wanted) ?: check_programs(s) ?: service_check_attachments(&s->wanted, &s->installed, &s->config);
 }

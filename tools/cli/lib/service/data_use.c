@@ -22,8 +22,8 @@
 /* The kernel assigns ports from here on by default (ip_local_port_range). */
 #define FIRST_DYNAMIC_PORT 32768
 
-int service_find_attachment(const struct rf_service *s, const struct rf_config *config,
-			    char error[RF_SERVICE_ERROR_BYTES])
+int service_find_attachment(const struct rf_service *s, const struct rf_service *installed,
+			    const struct rf_config *config, char error[RF_SERVICE_ERROR_BYTES])
 {
 	const uint32_t index = rf_config_find_volume(config, s->volume);
 	const uint32_t count = index < config->volumes ? config->volume[index].devices : 0;
@@ -33,15 +33,16 @@ int service_find_attachment(const struct rf_service *s, const struct rf_config *
 	for (uint32_t i = 0; i < count; i++)
 		devices[i] = (char *)rf_config_device(config, &config->volume[index], i);
 	rc = rf_service_check_fstab(s, devices, error)
-		     ?: rf_service_check_mounts(s, devices, error);
+		     ?: rf_service_check_mounts(s, installed, devices, error);
 	free(devices);
 	return rc;
 }
 
-int service_check_attachments(const struct rf_service *s, const struct rf_config *config)
+int service_check_attachments(const struct rf_service *s, const struct rf_service *installed,
+			      const struct rf_config *config)
 {
 	char error[RF_SERVICE_ERROR_BYTES];
-	const int rc = service_find_attachment(s, config, error);
+	const int rc = service_find_attachment(s, installed, config, error);
 
 	return rc ? fail(rc == -EEXIST ? RF_EXIT_UNSAFE : RF_EXIT_IO, "%s", error) : 0;
 }

@@ -13,11 +13,13 @@
 #include "daemon/lib/config/config.h"
 #include "daemon/service/definition.h"
 
-/* Looks for a foreign mount on this host, and returns as the functions of attachments.h do. */
-int service_find_attachment(const struct rf_service *s, const struct rf_config *config,
-			    char error[RF_SERVICE_ERROR_BYTES]);
+/* Looks for a foreign mount on this host. attachments.h describes `installed` and the result.
+ */
+int service_find_attachment(const struct rf_service *s, const struct rf_service *installed,
+			    const struct rf_config *config, char error[RF_SERVICE_ERROR_BYTES]);
 /* Checks that there is no such mount. */
-int service_check_attachments(const struct rf_service *s, const struct rf_config *config);
+int service_check_attachments(const struct rf_service *s, const struct rf_service *installed,
+			      const struct rf_config *config);
 
 /* Appends the data directories that the profiles of the service report on this host. */
 int service_list_data_directories(const struct rf_service *s, struct json_object *list);
