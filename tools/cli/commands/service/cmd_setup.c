@@ -104,7 +104,7 @@ static const struct opt opts[] = {
 	{"copy-links", NULL, "Copy links that lead to directories outside the volume", OPT_FLAG,
 	 &setup.copies_links, NULL},
 	{"drop-mount", NULL,
-	 "Let the units use local files in place of a mount that is no longer given", OPT_FLAG,
+	 "Let the units use local files in place of a mount or bind that is removed", OPT_FLAG,
 	 &setup.drops_mount, NULL},
 	{"step", NULL, "Run one step for another host (internal)", OPT_FLAG, &setup.is_step,
 	 NULL},
@@ -137,7 +137,6 @@ static int collect_options(struct json_object *options)
 	add_value(options, "volume", given.volume);
 	add_value(options, "vg", given.vg);
 	add_values(options, "mount", &given.mounts);
-	add_value(options, "mount", setup.drops_mount ? "" : NULL);
 	add_value(options, "mount-options", given.mount_options);
 	add_values(options, "bind", &given.binds);
 	add_values(options, "address", &given.addresses);
