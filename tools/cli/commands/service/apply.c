@@ -211,7 +211,8 @@ static int start_service(const struct setup *s, struct setup_outcome *outcome)
 	int rc = await_service(s);
 
 	outcome->is_running = !rc;
-	if (rc && s->is_running && strcmp(s->installed_text ?: "", s->text)) {
+	/* The previous definition would look for the originals that the copy has set aside. */
+	if (rc && s->is_running && !s->copies && strcmp(s->installed_text ?: "", s->text)) {
 		note("Restoring the previous definition of service %s.", s->name);
 		restore_service(s);
 		outcome->is_installed = false;
@@ -230,6 +231,8 @@ static bool needs_storage(const struct setup *s, const struct setup_outcome *out
 
 	if (!outcome->is_leader || !s->wanted.mounts)
 		return false;
+	if (s->copies && originals_await_any_copy(s))
+		return true;
 	if (s->mkfs || s->copies)
 		return is_changed || (!s->is_mounted && (s->copies || !outcome->is_stopped));
 	return is_changed && !s->skips_start;

@@ -186,12 +186,12 @@ static bool is_data_on_volume(const struct setup *s)
 	bool is_in_use = false;
 
 	for (uint32_t i = 0; i < hosts.count; i++)
-		is_in_use |=
-			json_row_flag(get_survey(i), "in_use") ||
-			(json_row_flag(check[i].json, "stopped") && !originals_are_current(s));
+		is_in_use |= json_row_flag(get_survey(i), "in_use") ||
+			     json_row_flag(check[i].json, "stopped");
 	for (unsigned i = 0; i < s->wanted.mounts; i++)
 		is_in_use &= setup_has_directory(&s->installed, s->wanted.mount[i].path);
-	return is_in_use;
+	/* After an interrupted copy, the filesystems that are complete can be mounted. */
+	return is_in_use && !originals_await_any_copy(s);
 }
 
 static int examine_hosts(struct setup *s, bool keeps_ids)

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/text.h"
-#include "setup.h"
+#include "originals.h"
 #include "tools/cli/lib/service/all_hosts.h"
 #include "tools/cli/lib/service/data_use.h"
 
@@ -100,7 +100,50 @@ int setup_check_ids(const struct setup *s)
 	return rc;
 }
 
-/* Checks a directory that the installed service does not mount. `bind` is NULL for a mount. */
+/* Returns true if directory `i` of s->wanted will show the same data as with the installed
+ * service. */
+static bool is_directory_kept(const struct setup *s, unsigned i)
+{
+	const struct rf_service *w = &s->wanted, *old = &s->installed;
+	const char *directory = rf_service_directory(w, i);
+	char device[2 * RF_SERVICE_PATH_BYTES], old_device[sizeof(device)];
+
+	if (originals_await_copy(directory))
+		return false;
+	for (unsigned k = 0; i < w->mounts && k < old->mounts; k++) {
+		rf_service_mount_device(w, &w->mount[i], device);
+		rf_service_mount_device(old, &old->mount[k], old_device);
+		/* /dev/GROUP selects the only logical volume of the group. */
+		if (!strcmp(directory, old->mount[k].path))
+			return rf_path_is_within(device, old_device) ||
+			       rf_path_is_within(old_device, device);
+	}
+	return i >= w->mounts && setup_has_directory(old, directory);
+}
+
+/* Checks that the copy reads current files, and that an interrupted one is not forgotten. */
+static int check_copy_state(const struct setup *s, const char *directory, bool is_bind)
+{
+	if (originals_await_copy(directory))
+		return s->copies || s->replaces_local
+			       ? 0
+			       : fail(RF_EXIT_UNSAFE,
+				      "The copy of %s to the volume is incomplete. Run "
+				      "`ringfence setup service %s --copy` "
+				      "on this host, or add --replace-local to start without "
+				      "these files.",
+				      directory, s->name);
+	if (s->copies && !is_bind && service_covers_path(&s->installed, directory))
+		return fail(
+			RF_EXIT_UNSAFE,
+			"%s is on volume %s already, but --copy would read the outdated local "
+			"files. "
+			"Omit --copy, and move the data yourself while the service is stopped.",
+			directory, s->installed.volume);
+	return 0;
+}
+
+/* Checks a directory that is not kept. `bind` is NULL for a mount. */
 static int check_new_directory(const struct setup *s, const char *directory,
 			       const struct rf_service_bind *bind, bool has_files)
 {
@@ -120,7 +163,9 @@ static int check_new_directory(const struct setup *s, const char *directory,
 			    "service, and run `cp -a %s %s` first. Or add --replace-local to "
 			    "start without them.",
 			    directory, directory, bind->source);
-	if (s->copies)
+	/* A filesystem that is in use receives no copy for a new bind mount. */
+	if (s->copies && (!bind || originals_await_copy(directory) ||
+			  !service_covers_path(&s->installed, bind->source)))
 		return 0;
 	if (s->mkfs && !s->replaces_local && !(bind && s->is_installed))
 		return fail(
@@ -142,8 +187,19 @@ static int check_links(const struct setup *s, const char *directory)
 	return run_data_script(argv, NULL);
 }
 
-/* A server that runs shows where its data is, so --copy need not stop it for a wrong --mount.
- */
+/* Checks that a mounted filesystem suits --mkfs and the new mount options. */
+static int check_kept_mount(const struct setup *s, const char *directory)
+{
+	const char *options = s->wanted.mount_options;
+
+	if (!s->is_mounted || (!s->mkfs && !strcmp(options, s->installed.mount_options)))
+		return 0;
+	return run_data_script(HOST_ARGV("unshare", "--mount", "sh", "-s", "options", directory,
+					 s->mkfs ?: "", options),
+			       NULL);
+}
+
+/* A server that runs shows where its data is, so --copy need not stop it for a wrong path. */
 static int check_running_source(const struct setup *s)
 {
 	struct json_object *use = service_survey_data_use(&s->wanted);
@@ -180,17 +236,14 @@ int setup_check_local_data(const struct setup *s, struct json_object *survey)
 		const bool has_files =
 			json_row_number(json_object_object_get(rows, directory), "sample_kib");
 
-		if (!setup_has_directory(&s->installed, directory))
-			rc = check_new_directory(s, directory, bind, has_files)
-				     ?: s->copies && !s->copies_links
-					? check_links(s, directory)
-					: 0;
-		else if (s->is_mounted && !bind &&
-			 (s->mkfs || strcmp(w->mount_options, s->installed.mount_options)))
-			rc = run_data_script(HOST_ARGV("unshare", "--mount", "sh", "-s",
-						       "options", directory, s->mkfs ?: "",
-						       w->mount_options),
-					     NULL);
+		if (is_directory_kept(s, i)) {
+			rc = bind ? 0 : check_kept_mount(s, directory);
+			continue;
+		}
+		rc = check_copy_state(s, directory, bind)
+			     ?: check_new_directory(s, directory, bind, has_files);
+		if (!rc && s->copies && !s->copies_links)
+			rc = check_links(s, directory);
 	}
 	if (!rc && s->copies && !s->is_installed && !is_known && !s->is_forced)
 		rc = check_running_source(s);
@@ -265,20 +318,13 @@ int setup_run_data_action(const struct setup *s, const char *action)
 		const char *path = w->mount[i].path;
 		char *binds = describe_binds(s, i);
 		const char *argv[16 + RF_SERVICE_UNITS_MAX] = {
-			"env",
-			tool.quiet ? "QUIET=1" : "QUIET=",
-			program,
-			owner,
-			binds,
-			"unshare",
-			"--mount",
-			"sh",
-			"-s",
-			action,
-			path,
-			device,
-			label,
-			setup_has_directory(&s->installed, path) ? "installed" : "new"};
+			"env",     tool.quiet ? "QUIET=1" : "QUIET=",
+			program,   owner,
+			binds,     "unshare",
+			"--mount", "sh",
+			"-s",      action,
+			path,      device,
+			label,     is_directory_kept(s, i) ? "installed" : "new"};
 
 		snprintf(owner, sizeof(owner), "OWNER=%s", find_owner(s, path, text));
 		setup_find_device(s, i, device);

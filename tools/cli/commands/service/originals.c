@@ -14,7 +14,10 @@
 
 /* The script local-data also uses these two names. */
 #define OUTDATED_NAME "ringfence-outdated"
-/* This prefix and a directory, with % for /, name the mark of originals_mark_current(). */
+/*
+ * This prefix and a directory, with % for /, name the mark of originals_mark_current(). The
+ * file is empty unless --copy has written it.
+ */
 #define COPY_MARKER_PREFIX "/var/lib/ringfence/copying"
 
 /* Returns true unless the directory is certainly outside the filesystems of the service. */
@@ -94,17 +97,35 @@ int originals_mark_current(const struct setup *s)
 
 	for (unsigned i = 0; (directory = rf_service_directory(&s->wanted, i)); i++)
 		if (!setup_has_directory(&s->installed, directory) &&
-		    rf_text_file_write(format_marker_path(directory, path), "", error) < 0)
+		    rf_text_file_write(format_marker_path(directory, path),
+				       s->copies ? "copy\n" : "", error) < 0)
 			return fail(RF_EXIT_IO, "%s", error);
 	return 0;
 }
 
-bool originals_are_current(const struct setup *s)
+bool originals_are_marked(const struct setup *s)
 {
 	char path[PATH_MAX];
+	const char *directory;
 
+	for (unsigned i = 0; (directory = rf_service_directory(&s->installed, i)); i++)
+		if (!access(format_marker_path(directory, path), F_OK))
+			return true;
+	return false;
+}
+
+bool originals_await_copy(const char *directory)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	return !stat(format_marker_path(directory, path), &st) && st.st_size;
+}
+
+bool originals_await_any_copy(const struct setup *s)
+{
 	for (unsigned i = 0; i < s->installed.mounts; i++)
-		if (!access(format_marker_path(s->installed.mount[i].path, path), F_OK))
+		if (originals_await_copy(s->installed.mount[i].path))
 			return true;
 	return false;
 }

@@ -12,8 +12,16 @@ void originals_set_aside(const struct setup *s);
  * leaves the service may then use them again (rf_service_sync_units()). Returns an exit code.
  */
 int originals_mark_current(const struct setup *s);
-/* Returns true if a mount of the installed service has that mark, as after a failed copy. */
-bool originals_are_current(const struct setup *s);
+/* Returns true if a directory of the installed service has that mark, as after an interruption.
+ */
+bool originals_are_marked(const struct setup *s);
+/*
+ * Returns true if --copy has marked a directory and has not copied it yet. The supervisor
+ * mounts no filesystem on such a directory.
+ */
+bool originals_await_copy(const char *directory);
+/* Returns true if that holds for a mount of the installed service. */
+bool originals_await_any_copy(const struct setup *s);
 /* Removes the marks of a service, but not those of the service `except`, which may be NULL. */
 void originals_forget_marks(const struct rf_service *service, const struct rf_service *except);
 

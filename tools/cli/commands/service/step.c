@@ -10,7 +10,7 @@
 #include "daemon/service/local_request.h"
 #include "daemon/service/steps/steps.h"
 #include "daemon/service/systemd/sync.h"
-#include "setup.h"
+#include "originals.h"
 #include "tools/cli/lib/hosts/operation.h"
 #include "tools/cli/lib/service/await.h"
 #include "tools/common/control_client.h"
@@ -245,7 +245,8 @@ static bool would_change(const struct setup *s, const struct setup_outcome *outc
 {
 	const bool is_idle = outcome->is_leader && !outcome->is_stopped;
 
-	if (s->is_removal || !s->installed_text || strcmp(s->installed_text, s->text))
+	if (s->is_removal || !s->installed_text || strcmp(s->installed_text, s->text) ||
+	    originals_are_marked(s))
 		return true;
 	return is_idle && ((!s->skips_start && !s->is_running) ||
 			   ((s->mkfs || s->copies) && !s->is_mounted));
