@@ -167,9 +167,9 @@ static int load_installed(void)
 {
 	const int rc = setup_load_installed(&setup);
 
-	if (!rc && !setup.is_installed && !setup.installed_text && !dry_run)
-		setup_fetch_installed(&setup);
-	return rc;
+	if (rc || setup.is_installed || setup.installed_text || dry_run)
+		return rc;
+	return setup_fetch_installed(&setup);
 }
 
 static int draft_service(struct json_object *options)

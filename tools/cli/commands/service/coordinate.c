@@ -13,6 +13,8 @@
 #define CHECK_TIMEOUT_MS 300000
 /* A unit that one host adds can bring further units on another. */
 #define CHECK_ROUNDS_MAX 4
+#define UNCHANGED \
+	"No host was changed. Correct the error and try again, or use --local on each host."
 
 static struct host_list hosts;
 /* These arrays hold the last check of each host, in the order of the list. */
@@ -32,30 +34,39 @@ static void list_hosts(const struct setup *s)
 		hosts_list(&s->config, &hosts);
 }
 
-void setup_fetch_installed(struct setup *s)
+int setup_fetch_installed(struct setup *s)
 {
 	char path[PATH_MAX], error[RF_SERVICE_ERROR_BYTES];
 	const struct host_command command = {.argv = HOST_ARGV("cat", path),
 					     .timeout_ms = CHECK_TIMEOUT_MS,
 					     .captures_errors = true};
+	int rc = 0;
 
 	snprintf(path, sizeof(path), RF_SERVICES_DIR "/%s.conf", s->name);
 	list_hosts(s);
 	for (const struct host *h = hosts.host;
-	     !s->is_installed && h < hosts.host + hosts.count; h++) {
+	     !rc && !s->is_installed && h < hosts.host + hosts.count; h++) {
 		struct host_output output;
+		int status;
 
 		if (h->is_local)
 			continue;
-		s->is_installed = !host_run(h, &command, &output) &&
-				  !rf_service_parse(&s->installed, output.text, output.bytes,
-						    path, error);
+		status = host_run(h, &command, &output);
+		s->is_installed = !status && !rf_service_parse(&s->installed, output.text,
+							       output.bytes, path, error);
 		if (s->is_installed)
 			s->installed_text = check_alloc(strdup(output.text));
 		else
 			memset(&s->installed, 0, sizeof(s->installed));
+		/* cat exits with 1 for a missing file. */
+		if (status && status != 1) {
+			service_relay_messages(h, output.errors);
+			rc = fail(host_report_failure(h, status, "read the service"),
+				  UNCHANGED);
+		}
 		host_output_free(&output);
 	}
+	return rc;
 }
 
 static int run_step(const struct setup *s, const struct host *host, bool is_check,
@@ -173,8 +184,7 @@ static int report_checks(const struct setup *s)
 		rc = status && (!rc || rc == RF_EXIT_NO) ? status : rc;
 	}
 	if (rc && !is_alone(s))
-		return fail(rc, "No host was changed. Correct the error and try again, or use "
-				"--local on each host.");
+		return fail(rc, UNCHANGED);
 	return rc || exists ? rc
 			    : fail(RF_EXIT_NO_SUCH, "Service '%s' does not exist on any host.",
 				   s->name);
@@ -435,7 +445,7 @@ int setup_apply_text(struct setup *s, const char *text)
 		rc = membership_begin_operation(&s->config);
 	rc = rc ?: setup_load_installed(s);
 	if (!rc && !s->is_installed && !s->installed_text)
-		setup_fetch_installed(s);
+		rc = setup_fetch_installed(s);
 	if (!rc && rf_service_parse(&s->wanted, text, strlen(text), s->name, error))
 		rc = fail(RF_EXIT_BAD_VALUE, "%s", error);
 	return rc ?: setup_resolve_volume(s) ?: setup_all_hosts(s, true);

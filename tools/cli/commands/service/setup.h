@@ -147,7 +147,7 @@ int setup_check_copy_source(const struct setup *s, const struct host_list *hosts
 /* ---- coordinate.c ---- */
 
 /* Loads the installed service from another host, if this host has missed its setup. */
-void setup_fetch_installed(struct setup *s);
+int setup_fetch_installed(struct setup *s);
 /* Checks all hosts, then changes them, and prints the result. --id sets `keeps_ids`. */
 int setup_all_hosts(struct setup *s, bool keeps_ids);
 /*
