@@ -364,16 +364,33 @@ static int change_hosts(const struct setup *s, struct json_object *doc)
 	return first_rc ?: rc;
 }
 
-/* A later service with this name must not inherit the stop. */
-static int forget_stop(const struct setup *s)
+static bool is_service_stopped(const struct setup *s)
 {
-	struct service_receipt receipt;
-
-	for (uint32_t i = 0; s->is_installed && !is_alone(s) && i < hosts.count; i++)
+	for (uint32_t i = 0; s->is_installed && i < hosts.count; i++)
 		if (json_row_flag(check[i].json, "stopped"))
-			return service_request_record(s->installed.volume, s->name,
-						      RF_ACTION_START, "removed", &receipt);
-	return 0;
+			return true;
+	return false;
+}
+
+/*
+ * The record of a stop belongs to a volume. It must follow the service to another volume, and a
+ * later service with this name must not inherit it.
+ */
+static int change_hosts_and_stop(const struct setup *s, struct json_object *doc)
+{
+	const bool leaves = is_service_stopped(s) &&
+			    (s->is_removal || strcmp(s->installed.volume, s->wanted.volume));
+	struct service_receipt receipt;
+	int rc = 0;
+
+	if (leaves && !s->is_removal)
+		rc = service_request_record(s->wanted.volume, s->name, RF_ACTION_UNMOUNT,
+					    "changed volume", &receipt);
+	rc = rc ?: change_hosts(s, doc);
+	if (rc || !leaves || is_alone(s))
+		return rc;
+	return service_request_record(s->installed.volume, s->name, RF_ACTION_START, "removed",
+				      &receipt);
 }
 
 static void print_advice(const struct setup *s, struct json_object *doc)
@@ -420,15 +437,13 @@ int setup_all_hosts(struct setup *s, bool keeps_ids)
 		if (!is_skipped(s, i))
 			record_result(s, &hosts.host[i], check[i].json, doc);
 	if (!rc && !s->is_check_only)
-		rc = change_hosts(s, doc);
+		rc = change_hosts_and_stop(s, doc);
 	if (!rc && needs_leader && !*json_row_text(doc, "leader"))
 		rc = fail(RF_EXIT_AGAIN,
 			  "The service is installed, but no host led volume %s during its "
 			  "installation. Run the command again.",
 			  s->wanted.volume);
-	if (!rc && !s->is_check_only && s->is_removal)
-		rc = forget_stop(s);
-	else if (!rc && !s->is_check_only)
+	if (!rc && !s->is_check_only && !s->is_removal)
 		print_advice(s, doc);
 	out_end(doc);
 	return rc;

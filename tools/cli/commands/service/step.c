@@ -70,6 +70,14 @@ bool setup_has_run_file(const struct setup *s, const char *name)
 	return !access(path, F_OK);
 }
 
+/* The quorum disks can hold a stop even for a service that is new on this host. */
+static bool is_stop_recorded(const struct control_status *status, const char *name)
+{
+	const struct status_service *service = control_find_service(status, name);
+
+	return service && service->wanted > RF_WANTED_RUNNING;
+}
+
 /* Finds out whether this host leads, and what it does with the installed service. */
 static int observe_host(struct setup *s, struct setup_outcome *outcome)
 {
@@ -90,8 +98,7 @@ static int observe_host(struct setup *s, struct setup_outcome *outcome)
 	if (s->is_installed && !control_get_status_quiet(&status)) {
 		const struct status_service *service = control_find_service(&status, s->name);
 
-		outcome->is_stopped = service && (service->wanted == RF_WANTED_STOPPED ||
-						  service->wanted == RF_WANTED_UNMOUNTED);
+		outcome->is_stopped = is_stop_recorded(&status, s->name);
 		is_halted = service && service->problem == RF_PROBLEM_HALTED;
 		outcome->is_running =
 			outcome->is_leader && service && service->state == RF_RUN_RUNNING;
@@ -252,6 +259,21 @@ static bool would_change(const struct setup *s, const struct setup_outcome *outc
 			   ((s->mkfs || s->copies) && !s->is_mounted));
 }
 
+static int change_this_host(struct setup *s, struct setup_outcome *outcome)
+{
+	struct control_status status;
+	int rc;
+
+	operation_detach();
+	rc = s->is_removal ? setup_remove_service(s) : setup_install_service(s, outcome);
+	if (outcome->is_running && !control_get_status_quiet(&status)) {
+		outcome->is_running = !is_stop_recorded(&status, s->name);
+		outcome->is_stopped |= !outcome->is_running;
+		control_status_free(&status);
+	}
+	return rc;
+}
+
 int setup_run_step(struct setup *s)
 {
 	struct json_object *doc = out_doc();
@@ -271,11 +293,8 @@ int setup_run_step(struct setup *s)
 	if (!rc && s->is_check_only)
 		rc = check_host(s, doc);
 	out_note_change(!rc && would_change(s, &outcome));
-	if (!rc && !s->is_check_only) {
-		operation_detach();
-		rc = s->is_removal ? setup_remove_service(s)
-				   : setup_install_service(s, &outcome);
-	}
+	if (!rc && !s->is_check_only)
+		rc = change_this_host(s, &outcome);
 	out_bool(doc, "leader", outcome.is_leader);
 	out_bool(doc, "installed", outcome.is_installed);
 	out_bool(doc, "running", outcome.is_running);
