@@ -221,7 +221,7 @@ static int start_service(const struct setup *s, struct setup_outcome *outcome)
 	if (rc)
 		return rc;
 	rc = service_check_data_use(&s->wanted, NULL);
-	return rc == RF_EXIT_CANNOT_TELL || s->is_forced ? 0 : rc;
+	return rc == RF_EXIT_CANNOT_TELL || setup_accepts_local_data(s) ? 0 : rc;
 }
 
 /* Returns true if the step examines or writes the devices before the service starts. */

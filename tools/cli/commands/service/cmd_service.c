@@ -27,6 +27,8 @@ static const struct opt opts[] = {
 	{"replace-local", NULL,
 	 "Stop new units if they run, and hide the local files in new mount points", OPT_FLAG,
 	 &setup.replaces_local, NULL},
+	{"force", NULL, "Overrule the checks that offer this option", OPT_FLAG,
+	 &setup.is_forced, NULL},
 	{"check", NULL, "Check the change on the hosts without making it", OPT_DRY_RUN,
 	 &setup.is_check_only, NULL},
 	{OPT_ALSO("dry-run")},

@@ -256,6 +256,20 @@ const char *setup_find_storage_change(const struct setup *s)
 	return NULL;
 }
 
+bool setup_has_new_unit(const struct setup *s)
+{
+	for (unsigned i = 0; i < s->wanted.units; i++)
+		if (!setup_has_unit(&s->installed, s->wanted.unit[i]))
+			return true;
+	return false;
+}
+
+bool setup_accepts_local_data(const struct setup *s)
+{
+	return s->is_forced ||
+	       (s->is_installed && !setup_has_new_unit(s) && !setup_find_storage_change(s));
+}
+
 const char *setup_find_disruption(const struct setup *s)
 {
 	static const char *const lists[] = {"address", "unit"};

@@ -225,8 +225,8 @@ int setup_check_local_data(const struct setup *s, struct json_object *survey)
 	int rc = service_check_data_directories(w, &is_known);
 
 	/* A server may have further directories, such as a share that is meant to be local. */
-	if (rc == RF_EXIT_CANNOT_TELL)
-		rc = s->is_forced || s->is_installed
+	if (rc == RF_EXIT_CANNOT_TELL || rc == RF_EXIT_UNSAFE)
+		rc = setup_accepts_local_data(s)
 			     ? 0
 			     : fail(RF_EXIT_UNSAFE,
 				    "If that directory need not move, add --force.");

@@ -209,18 +209,13 @@ static void print_watch(const struct rf_service *service, const struct watch *w,
 		     service->restarts);
 }
 
-static bool has_new_unit(const struct setup *s)
-{
-	for (unsigned i = 0; i < s->wanted.units; i++)
-		if (!setup_has_unit(&s->installed, s->wanted.unit[i]))
-			return true;
-	return false;
-}
-
 int setup_plan_watch(const struct setup *s)
 {
 	static struct rf_check check;
 	const struct rf_service *service = &s->wanted;
+	const char *advice = s->is_verbatim
+				     ? "Set the key check-port or check"
+				     : "Add --check-port PORT or --check-command COMMAND";
 	char description[RF_SERVICE_ERROR_BYTES];
 	struct watch w = {0};
 	int rc = 0;
@@ -240,17 +235,16 @@ int setup_plan_watch(const struct setup *s)
 	if (rf_check_exists(&check) || !strcmp(service->check, RF_SERVICE_NONE) ||
 	    !service->units)
 		return 0;
-	if (*w.detached && !*w.watched && !*w.forking && has_new_unit(s))
-		return fail(
-			RF_EXIT_USAGE,
-			"Nothing would show that service %s has failed, because %s has "
-			"Type=oneshot and leaves no process to watch. Add --check-port PORT "
-			"or --check-command COMMAND. To run it unwatched, add "
-			"--check-command none.",
-			s->name, w.detached);
-	note("%s Add --check-port PORT or --check-command COMMAND to test it as a client.",
+	if (*w.detached && !*w.watched && !*w.forking && setup_has_new_unit(s) && !s->is_forced)
+		return fail(RF_EXIT_USAGE,
+			    "Nothing would show that service %s has failed, because %s has "
+			    "Type=oneshot and leaves no process to watch. %s. To run it "
+			    "unwatched, use the command none.",
+			    s->name, w.detached, advice);
+	note("%s %s to test it as a client.",
 	     *w.watched ? "A server that hangs counts as running."
 			: "Warning: A server that has left its cgroup counts as running, even "
-			  "after a crash.");
+			  "after a crash.",
+	     advice);
 	return 0;
 }

@@ -62,6 +62,9 @@ void setup_note_changes(const struct setup *s);
 /* Return a key whose change needs a new mount, or interrupts a running service; or NULL. */
 const char *setup_find_storage_change(const struct setup *s);
 const char *setup_find_disruption(const struct setup *s);
+bool setup_has_new_unit(const struct setup *s);
+/* Returns true if data outside the volume is accepted, or is not a result of this change. */
+bool setup_accepts_local_data(const struct setup *s);
 /* Returns unit `i` of a service, or NULL at the end. The timers of the jobs come last. */
 const char *setup_get_unit(const struct rf_service *service, unsigned i);
 bool setup_has_unit(const struct rf_service *service, const char *unit);

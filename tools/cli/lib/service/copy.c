@@ -47,10 +47,12 @@ static bool is_service_current(const char *name, const char *text)
 	return is_current;
 }
 
+/* The cluster runs the service already, so the risks that --force covers have been accepted. */
 static int import_service(const char *name, const char *text)
 {
 	const struct host_command command = {
-		HOST_ARGV("ringfence", "service", "apply", "--local", "--drop-mount", "-"),
+		HOST_ARGV("ringfence", "service", "apply", "--local", "--drop-mount", "--force",
+			  "-"),
 		text, strlen(text), HOST_STEP_MS, .captures_errors = true};
 
 	if (!*text)
