@@ -66,6 +66,8 @@ def format_lists(item: Json, names: dict[str, str], prefix: str = "--") -> list[
 def format_service(service: Json) -> list[str]:
     words = format_options(service, SETUP_OPTIONS, SETUP_FLAGS) + format_lists(service, SETUP_LISTS)
     words += format_options(service, FILE_VALUES, prefix="--set=") + format_lists(service, FILE_LISTS, "--set=")
+    if service.get("mounts") is not None and not as_list(service["mounts"]):
+        words.append("--mount=")  # A profile would otherwise select a mount.
     if service.get("failback") is not None:
         words.append("--set=failback=" + ("yes" if as_bool(service["failback"]) else "no"))
     return words + (["--copy"] if service.get("copy_from") else [])
@@ -192,7 +194,9 @@ class Plan:
                 self.lines.append(f"{service['name']}: copy_from names {service['copy_from']}, which is not in the "
                                   "play. Use a name from the inventory.")
                 raise CommandFailed
-        status = (yield from self.call(["status"], tolerated=range(256))) if services else {}
+        # Without the status, a stop of the role could replace that of an administrator.
+        needs_status = not self.is_check and any(item.get("state") in ("running", "stopped") for item in services)
+        status = (yield from self.call(["status"], tolerated=() if needs_status else range(256))) if services else {}
         rows = {row["service"]: row for row in status.get("services", [])}
         for service in services:
             yield from self.set_up_service(service)

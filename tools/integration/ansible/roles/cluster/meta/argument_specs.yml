@@ -90,11 +90,14 @@ argument_specs:
           unmount:
             type: bool
             description: With the state stopped, the role also unmounts the filesystems.
-          mounts: &setup_list
+          mounts:
+            type: list
+            elements: str
+            description: The values of --mount. The default is the data directory of a profile, and an empty list selects none.
+          addresses: &setup_list
             type: list
             elements: str
             description: The values of the repeatable option of `ringfence setup service`.
-          addresses: *setup_list
           units: *setup_list
           volume: &setup_option
             type: str
@@ -131,7 +134,7 @@ argument_specs:
             description: If true, the service returns to a preferred host.
           drop_mount:
             type: bool
-            description: If true, the units may use local files in place of a mount that is no longer listed.
+            description: If true, the units may use local files in place of a mount or bind that is no longer listed.
           copy_from:
             type: str
             description: The inventory name of a host whose files in the mount points are copied to the volume once.
