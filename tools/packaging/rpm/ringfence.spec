@@ -60,8 +60,9 @@ ringfence prevents split brain on hosts that share a block device. The hosts
 elect one leader per volume through a quorum area on the shared disk. Each
 leadership has an epoch number, and a fence rejects writes from older epochs.
 
-This package contains the daemon, its fencing helper, the metrics exporter and
-the administration command. Install it on every node.
+This package contains the daemon, its fencing helper, the service supervisor,
+the metrics exporter and the administration command.
+Install it on every node.
 
 %package -n libringfence0
 Summary:        Client library for ringfence volume leadership
@@ -212,7 +213,9 @@ if [ $? -eq 78 ] && ! ringfenced --check-config -c /var/lib/ringfence/config-las
     echo "$why" >&2
     echo "The old daemon is still running. Fix the configuration, then run: systemctl restart ringfenced" >&2
 else
-    systemctl try-restart ringfence-supervisor.service ringfenced.service || :
+    # In a common restart, the daemon would stay stopped until the supervisor has restarted.
+    systemctl try-restart ringfence-supervisor.service || :
+    systemctl try-restart ringfenced.service || :
 fi
 
 %post -n libringfence0 -p /sbin/ldconfig
