@@ -141,6 +141,34 @@ static int show_service(const struct rf_service_entry *e)
 			    : "");
 }
 
+/* Holds the operands of `set`. */
+static struct {
+	int count;
+	char **item;
+} assignments;
+
+static int apply_assignments(char **text, char error[RF_SERVICE_ERROR_BYTES])
+{
+	int rc = 0;
+
+	for (int i = 0; !rc && i < assignments.count; i++)
+		rc = rf_service_edit(text, assignments.item[i], error);
+	return rc;
+}
+
+/* Returns true if the assignments turn a file into `wanted`, as after an interrupted `set`. */
+static bool has_same_result(const char *original, const struct rf_service *wanted)
+{
+	char error[RF_SERVICE_ERROR_BYTES], *text = check_alloc(strdup(original));
+	struct rf_service result;
+	const bool is_same = !apply_assignments(&text, error) &&
+			     !rf_service_parse(&result, text, strlen(text), "", error) &&
+			     rf_service_digest(&result) == rf_service_digest(wanted);
+
+	free(text);
+	return is_same;
+}
+
 /* A change to an outdated copy would silently undo what this host has missed. */
 static int check_other_copies(const struct rf_service *base, const struct rf_service *wanted)
 {
@@ -158,19 +186,20 @@ static int check_other_copies(const struct rf_service *base, const struct rf_ser
 		const int status = h->is_local ? 0 : host_run_json(h, &command, &doc);
 		const uint64_t digest = strtoull(json_row_text(doc, "digest"), NULL, 16);
 
-		json_object_put(doc);
 		if (status < 0 || status >= HOST_NOT_FOUND)
 			rc = fail(
 				host_report_failure(h, status, "read the service"),
 				"No host was changed. Try again, or use --local on each host.");
 		else if (digest && digest != rf_service_digest(base) &&
-			 digest != rf_service_digest(wanted))
+			 digest != rf_service_digest(wanted) &&
+			 !has_same_result(json_row_text(doc, "text"), wanted))
 			rc = fail(RF_EXIT_UNSAFE,
 				  "%s has another version of service %s. No host was changed. "
 				  "Compare `ringfence service show %s` on both hosts, and run "
 				  "`ringfence service apply " RF_SERVICES_DIR
 				  "/%s.conf` on the host with the right one.",
 				  h->name, base->name, base->name, base->name);
+		json_object_put(doc);
 	}
 	return rc;
 }
@@ -195,14 +224,13 @@ static int change_service(const struct rf_service_entry *e, const char *text,
 	return rc ?: setup_apply_text(&setup, text);
 }
 
-static int set_keys(const struct rf_service_entry *e, int count, char **assignments)
+static int set_keys(const struct rf_service_entry *e)
 {
 	char error[RF_SERVICE_ERROR_BYTES], origin[PATH_MAX], *text = read_text(e, false);
 	int rc = text ? 0 : fail(RF_EXIT_CONFIG, "%s", e->problem);
 
-	for (int i = 0; !rc && i < count; i++)
-		if (rf_service_edit(&text, assignments[i], error))
-			rc = fail(RF_EXIT_BAD_VALUE, "%s", error);
+	if (!rc && apply_assignments(&text, error))
+		rc = fail(RF_EXIT_BAD_VALUE, "%s", error);
 	snprintf(origin, sizeof(origin), "%s.conf", setup.name);
 	rc = rc ?: change_service(e, text, origin);
 	free(text);
@@ -313,7 +341,9 @@ static int run_on_service(const struct rf_service_list *list, int argc, char **a
 		return show_service(e);
 	if (geteuid())
 		return fail(RF_EXIT_PERMISSION, "This command must run as root.");
-	return argc > 2 ? set_keys(e, argc - 2, argv + 2) : edit_service(e);
+	assignments.count = argc - 2;
+	assignments.item = argv + 2;
+	return assignments.count ? set_keys(e) : edit_service(e);
 }
 
 static int run_service(int argc, char **argv)
