@@ -13,7 +13,6 @@
 #include "daemon/service/definition_keys.h"
 #include "setup.h"
 
-#define QUERY_TIMEOUT_MS 60000
 #define EDIT_COMMAND "${VISUAL:-${EDITOR:-$(command -v editor || echo vi)}} "
 
 static struct setup setup = {.config_path = RF_CONFIG_PATH};
@@ -156,52 +155,40 @@ static int apply_assignments(char **text, char error[RF_SERVICE_ERROR_BYTES])
 	return rc;
 }
 
-/* Returns true if the assignments turn a file into `wanted`, as after an interrupted `set`. */
-static bool has_same_result(const char *original, const struct rf_service *wanted)
+/* Returns true if the file `text` is valid and has the settings of `s`. */
+static bool has_settings(const char *text, const struct rf_service *s)
 {
-	char error[RF_SERVICE_ERROR_BYTES], *text = check_alloc(strdup(original));
-	struct rf_service result;
-	const bool is_same = !apply_assignments(&text, error) &&
-			     !rf_service_parse(&result, text, strlen(text), "", error) &&
-			     rf_service_digest(&result) == rf_service_digest(wanted);
+	char error[RF_SERVICE_ERROR_BYTES];
+	struct rf_service parsed;
 
-	free(text);
-	return is_same;
+	return !rf_service_parse(&parsed, text, strlen(text), "", error) &&
+	       rf_service_digest(&parsed) == rf_service_digest(s);
 }
 
-/* A change to an outdated copy would silently undo what this host has missed. */
-static int check_other_copies(const struct rf_service *base, const struct rf_service *wanted)
+/* Holds the version from which `set` or `edit` has derived the new one. */
+static const struct rf_service *base;
+
+/*
+ * A change to an outdated copy would silently undo what this host has missed. After an
+ * interrupted `set`, the assignments give the same result on all hosts.
+ */
+static int check_other_copy(const struct setup *s, const struct host *host,
+			    const char *previous)
 {
-	const struct host_command command = {
-		.argv = HOST_ARGV("ringfence", "--json", "service", "show", base->name),
-		.timeout_ms = QUERY_TIMEOUT_MS,
-		.captures_errors = true};
-	int rc = hosts_load_config(&setup.config, setup.config_path);
-	struct host_list hosts = {0};
+	char error[RF_SERVICE_ERROR_BYTES], *text = check_alloc(strdup(previous));
+	const bool is_compatible =
+		has_settings(text, base) || has_settings(text, &s->wanted) ||
+		(!apply_assignments(&text, error) && has_settings(text, &s->wanted));
 
-	if (!rc && !setup.is_local)
-		hosts_list(&setup.config, &hosts);
-	for (const struct host *h = hosts.host; !rc && h < hosts.host + hosts.count; h++) {
-		struct json_object *doc = NULL;
-		const int status = h->is_local ? 0 : host_run_json(h, &command, &doc);
-		const uint64_t digest = strtoull(json_row_text(doc, "digest"), NULL, 16);
-
-		if (status < 0 || status >= HOST_NOT_FOUND)
-			rc = fail(
-				host_report_failure(h, status, "read the service"),
-				"No host was changed. Try again, or use --local on each host.");
-		else if (digest && digest != rf_service_digest(base) &&
-			 digest != rf_service_digest(wanted) &&
-			 !has_same_result(json_row_text(doc, "text"), wanted))
-			rc = fail(RF_EXIT_UNSAFE,
-				  "%s has another version of service %s. No host was changed. "
-				  "Compare `ringfence service show %s` on both hosts, and run "
-				  "`ringfence service apply " RF_SERVICES_DIR
-				  "/%s.conf` on the host with the right one.",
-				  h->name, base->name, base->name, base->name);
-		json_object_put(doc);
-	}
-	return rc;
+	free(text);
+	if (is_compatible)
+		return 0;
+	return fail(RF_EXIT_UNSAFE,
+		    "%s has another version of service %s. No host was changed. "
+		    "Compare `ringfence service show %s` on both hosts, and run "
+		    "`ringfence service apply " RF_SERVICES_DIR
+		    "/%s.conf` on the host with the right one.",
+		    host->name, s->name, s->name, s->name);
 }
 
 static int parse_text(struct rf_service *s, const char *text, const char *origin)
@@ -217,11 +204,10 @@ static int change_service(const struct rf_service_entry *e, const char *text,
 			  const char *origin)
 {
 	struct rf_service wanted;
-	int rc = parse_text(&wanted, text, origin);
 
-	if (!rc && e->is_usable)
-		rc = check_other_copies(&e->service, &wanted);
-	return rc ?: setup_apply_text(&setup, text);
+	base = &e->service;
+	setup.check_previous = e->is_usable ? check_other_copy : nullptr;
+	return parse_text(&wanted, text, origin) ?: setup_apply_text(&setup, text);
 }
 
 static int set_keys(const struct rf_service_entry *e)

@@ -69,10 +69,17 @@ int setup_fetch_installed(struct setup *s)
 	return rc;
 }
 
-static int run_step(const struct setup *s, const struct host *host, bool is_check,
+/* Returns the version that was in force on a host at its check, or "". */
+static const char *get_previous(uint32_t i)
+{
+	return json_row_text(check[i].json, "previous");
+}
+
+static int run_step(const struct setup *s, uint32_t i, bool is_check,
 		    struct host_output *output)
 {
-	struct json_object *request = setup_write_request(s);
+	const struct host *host = &hosts.host[i];
+	struct json_object *request = setup_write_request(s, is_check ? "" : get_previous(i));
 	const char *argv[12] = {"ringfence", "setup",    "--json",
 				"--step",    "--config", s->config_path};
 	struct host_command command = {
@@ -115,7 +122,7 @@ static void run_checks(const struct setup *s)
 {
 	for (uint32_t i = 0; i < hosts.count; i++) {
 		host_output_free(&check[i]);
-		check_status[i] = run_step(s, &hosts.host[i], true, &check[i]);
+		check_status[i] = run_step(s, i, true, &check[i]);
 	}
 }
 
@@ -213,6 +220,9 @@ static int examine_hosts(struct setup *s, bool keeps_ids)
 		return report_checks(s);
 	}
 	rc = settle_definition(s, keeps_ids);
+	for (uint32_t i = 0; !rc && s->check_previous && i < hosts.count; i++)
+		if (*get_previous(i))
+			rc = s->check_previous(s, &hosts.host[i], get_previous(i));
 	if (rc)
 		return rc;
 	note("Service %s has these settings in " RF_SERVICES_DIR "/%s.conf:", s->name, s->name);
@@ -321,7 +331,7 @@ static int change_host(const struct setup *s, uint32_t i, struct json_object *do
 		record_result(s, host, checked, doc);
 		return 0;
 	}
-	status = run_step(s, host, false, &output);
+	status = run_step(s, i, false, &output);
 	relay_messages(s, host, output.errors);
 	out_note_change(!output.json); /* A host whose result is lost may have changed. */
 	*is_installed = json_row_flag(output.json, "installed");

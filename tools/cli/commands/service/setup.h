@@ -26,6 +26,8 @@ struct setup {
 	bool is_local, is_check_only, is_step;
 	bool resets;      /* The keys that no option sets return to their defaults. */
 	bool is_verbatim; /* The text is given, so the surveys add nothing to it. */
+	/* If set, judges the version that is in force on each host. Returns an exit code. */
+	int (*check_previous)(const struct setup *s, const struct host *host, const char *text);
 
 	struct rf_config config;
 	const struct rf_config_volume *volume;
@@ -163,8 +165,8 @@ struct json_object *setup_begin_result(const struct setup *s);
 
 /* ---- step.c, apply.c ---- */
 
-/* Returns the request for a step. */
-struct json_object *setup_write_request(const struct setup *s);
+/* Returns the request for a step. `previous` is the version that the check has found there. */
+struct json_object *setup_write_request(const struct setup *s, const char *previous);
 /* Reads a request from standard input, and checks or changes this host. */
 int setup_run_step(struct setup *s);
 

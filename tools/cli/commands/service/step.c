@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Runs a step of `ringfence setup service` on this host, and makes the checks of that host. */
+#include <fcntl.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
@@ -24,20 +26,53 @@ static const struct {
 	     FLAG(may_restart), FLAG(drops_mount),  FLAG(skips_start),
 	     FLAG(is_forced),   FLAG(is_removal),   FLAG(is_verbatim)};
 
-struct json_object *setup_write_request(const struct setup *s)
+struct json_object *setup_write_request(const struct setup *s, const char *previous)
 {
 	struct json_object *request = out_doc();
 
 	for (size_t i = 0; i < sizeof(flags) / sizeof(*flags); i++)
 		out_bool(request, flags[i].key, *((const bool *)s + flags[i].offset));
 	out_text(request, "text", s->text);
+	out_text(request, "previous", previous);
 	out_text(request, "mkfs", s->mkfs);
 	out_int(request, "oldest_kernel", s->oldest_kernel);
 	json_object_object_add(request, "owners", json_object_get(s->owners));
 	return request;
 }
 
-static int read_request(struct setup *s)
+/* Lets one step at a time change a service. The lock lasts until the process exits. */
+static int lock_service(const struct setup *s)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	snprintf(path, sizeof(path), RF_SERVICES_RUN_DIR "-%s.lock", s->name);
+	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (fd < 0 || flock(fd, LOCK_EX))
+		return fail(RF_EXIT_IO, "%s: Failed to create and lock the file: %m.", path);
+	return 0;
+}
+
+/*
+ * Reports the version in force, which must not change between the check and the change. The
+ * leader is changed first, so it decides between two commands that run on different hosts.
+ */
+static int compare_with_check(const struct setup *s, struct json_object *request,
+			      struct json_object *doc)
+{
+	char *text = s->is_installed ? rf_service_format(&s->installed) : nullptr;
+
+	out_text(doc, "previous", text);
+	free(text);
+	if (s->is_check_only ||
+	    !strcmp(json_row_text(doc, "previous"), json_row_text(request, "previous")) ||
+	    (s->installed_text && !strcmp(s->installed_text, s->text)))
+		return 0;
+	return fail(RF_EXIT_AGAIN, "Another command has changed service %s since its check.",
+		    s->name);
+}
+
+static int read_request(struct setup *s, struct json_object *doc)
 {
 	static struct json_object *request; /* The fields of `s` point into it. */
 	char error[RF_SERVICE_ERROR_BYTES];
@@ -52,7 +87,7 @@ static int read_request(struct setup *s)
 	s->mkfs = *json_row_text(request, "mkfs") ? json_row_text(request, "mkfs") : NULL;
 	s->oldest_kernel = (unsigned)json_row_number(request, "oldest_kernel");
 	s->owners = json_object_object_get(request, "owners");
-	rc = setup_load_installed(s);
+	rc = (s->is_check_only ? 0 : lock_service(s)) ?: setup_load_installed(s) ?: compare_with_check(s, request, doc);
 	if (rc || s->is_removal)
 		return rc;
 	if (rf_service_parse(&s->wanted, s->text, strlen(s->text), s->name, error))
@@ -289,7 +324,7 @@ int setup_run_step(struct setup *s)
 			  "restart ringfenced`, which converts it, and repeat the command.",
 			  s->name);
 	else
-		rc = read_request(s) ?: observe_host(s, &outcome);
+		rc = read_request(s, doc) ?: observe_host(s, &outcome);
 	if (!rc && s->is_check_only)
 		rc = check_host(s, doc);
 	out_note_change(!rc && would_change(s, &outcome));
