@@ -110,6 +110,16 @@ json_of '.changed' change --volume-rename mail=post --dry-run
 json_of '[.volumes[].volume] == ["vol0", "files", "logs", "mail"] and .complete' grow
 expect "the changes have disturbed the service" [ "$(identity)" = "$before" ]
 
+# A stopped service that gets another volume must not start before its data is there.
+expect_exit 0 on a ringfence stop data --unmount
+expect_exit 107 on a ringfence setup service data --volume files --copy
+expect_output 'would read the outdated local files'
+expect_exit 0 on a ringfence setup service data --volume files
+expect_output 'stays stopped'
+never 3 "the service has started" eval 'runs_app a || runs_app b'
+expect_exit 0 on a ringfence setup service data --volume vol0
+expect_exit 0 on a ringfence start data
+
 expect_exit 0 on a ringfence fence b --wait --volume mail
 expect_exit 0 on a ringfence unfence b
 expect_exit 0 on b systemctl stop ringfenced

@@ -93,6 +93,9 @@ detached_unit() {
 	setup 64 'Nothing would show .* --check-port' service web --unit stack
 	setup 0 'only the start of stack.service' service web --unit stack --check-port 80 --check
 	setup 0 'would change' service web --unit stack --check-command none --check
+	on_leader 'printf "[service web]\nvolume = vol0\nunit = stack\n" >/run/web.conf'
+	expect_exit 64 on "$HOST" ringfence service apply /run/web.conf --check
+	expect_exit 0 on "$HOST" ringfence service apply /run/web.conf --check --force
 	setup 0 'the main process of app.service' "${data[@]}" --check
 }
 
