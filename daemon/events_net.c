@@ -24,6 +24,21 @@ static bool is_vote_for_other_node(const struct area_state *p, const uint8_t *me
 	       m.kind == RF_WIRE_VOTE && m.vote.candidate != p->daemon->config.node;
 }
 
+/*
+ * Returns true for a command that the replay window may not cover. A command is valid for a
+ * whole epoch, but the window is empty after a restart, and is reset for a former incarnation.
+ */
+static bool is_unverified_command(const struct area_state *p, const struct rf_datagram_info *u,
+				  const uint8_t *message)
+{
+	struct rf_core_peer peer;
+
+	if (!u->len || (message[0] != RF_WIRE_MOVE && message[0] != RF_WIRE_SERVICE_REQUEST))
+		return false;
+	rf_core_peer(rf_node_core(p->node), u->from, &peer);
+	return u->incarnation != peer.incarnation || !peer.has_sent_heartbeat;
+}
+
 static void dispatch_datagram(struct daemon *d, const struct rf_datagram_info *u,
 			      const uint8_t *message)
 {
@@ -66,6 +81,8 @@ void rf_events_on_datagram(void *owner, const uint8_t *data, size_t len)
 			d->rejected[RF_REJECT_FORM]++;
 		return;
 	}
+	if (is_unverified_command(p, &u, message))
+		return;
 	if (u.len && message[0] == RF_WIRE_MOVE) {
 		if (!rf_move_receive(p, &u, message, rf_effects_send_message))
 			d->rejected[RF_REJECT_FORM]++;

@@ -673,6 +673,8 @@ struct rf_core_peer {
 	uint64_t incarnation, seq;
 	/* Times of the node's last network heartbeat and last slot update; 0 = never. */
 	uint64_t net_ns, disk_ns;
+	/* This run of the daemon has accepted a network heartbeat of that incarnation. */
+	bool has_sent_heartbeat;
 	/* The node has stopped sending heartbeats without leaving cleanly. */
 	bool lost;
 	/*

@@ -152,6 +152,7 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 		.incarnation = me ? c->incarnation : p->incarnation,
 		.seq = me ? c->slot.seq : p->seq,
 		.net_ns = me ? c->now : p->heard_ns,
+		.has_sent_heartbeat = p->clock_at_ns,
 		.disk_ns = me ? c->now : p->progress_ns,
 		.unshared_incarnation =
 			c->sharing.node[node].rounds ? c->sharing.node[node].incarnation : 0,
