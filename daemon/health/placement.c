@@ -108,21 +108,26 @@ static void update_costs(struct volume_state *m, struct failback *f, const uint8
 	}
 }
 
-/* A service that starts or has a problem is left alone. */
+/* A move would interrupt a start, a repair, or the work for which a service was stopped. */
+static bool do_all_services_run(const struct volume_state *m)
+{
+	for (m = m->group.first ?: m; m; m = m->group.next)
+		rf_each_local_service (m, s)
+			if (s->view.state != RF_RUN_RUNNING)
+				return false;
+	return true;
+}
+
 static bool wants_failback(const struct volume_state *m)
 {
 	struct rf_core_self self;
 	bool is_wanted = false;
 
 	rf_core_self(rf_node_core(m->area_state->node), &self);
-	rf_each_local_service (m, s) {
-		if (!rf_service_is_settled(&s->view))
-			return false;
-		is_wanted |=
-			s->report.flags & RF_REPORT_FAILBACK && s->view.state == RF_RUN_RUNNING;
-	}
-	return is_wanted && m->role == RF_ROLE_ACTIVE && !m->is_stopping &&
-	       !(self.health & RF_HEALTH_MAINTENANCE);
+	rf_each_local_service (m, s)
+		is_wanted |= !!(s->report.flags & RF_REPORT_FAILBACK);
+	return is_wanted && do_all_services_run(m) && m->role == RF_ROLE_ACTIVE &&
+	       !m->is_stopping && !(self.health & RF_HEALTH_MAINTENANCE);
 }
 
 static uint32_t find_failback_target(struct daemon *d, uint32_t volume, const uint8_t *cost)

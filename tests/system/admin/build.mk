@@ -11,7 +11,7 @@ ADMIN_LABS ?= 4
 
 .PHONY: check-admin check-admin-mistakes check-ansible
 check-admin-mistakes: test-programs
-	@RF_SIDE_BY_SIDE=3 tests/lib/run admin $(addprefix tests/system/admin/,accidents.sh sabotage.sh relay.sh \
+	@RF_SIDE_BY_SIDE=3 tests/lib/run admin $(addprefix tests/system/admin/,placement.sh accidents.sh sabotage.sh relay.sh \
 		config-mistakes.sh logins.sh volumes.sh)
 
 check-admin: test-programs

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# limit: 600
+# limit: 700
 # Follows a service with preferred hosts through a power failure, a drain with a reboot, a move and
 # failbacks on three hosts.
 . "$(dirname "$0")/../../lib/lab.sh"
@@ -49,7 +49,16 @@ host_off a
 host_on a
 must 60 "a is still drained" on a sh -c 'ringfence status | grep "^drained since .*: new firmware"'
 stays_on c
+
+# A failback would unmount the volume under the administrator of another service.
+for host in a b c; do
+	on $host sh -c 'printf "[Service]\nExecStart=sleep infinity\n" >/lib/systemd/system/other.service'
+done
+expect_exit 0 on c ringfence setup service other --unit other --yes
+expect_exit 0 on c ringfence stop other
 expect_exit 0 on c ringfence admit a
+stays_on c
+expect_exit 0 on c ringfence start other
 must $((FAILBACK_S + 60)) "the service fails back" runs_app a
 settles_on a c
 
