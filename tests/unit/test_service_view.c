@@ -134,6 +134,24 @@ static void stopped_service_never_moves(void **state)
 	assert_false(wants_move);
 }
 
+static void failed_mount_ends_the_wait_for_a_stop(void **state)
+{
+	(void)state;
+	report_state(RF_RUN_FAILED, RF_PROBLEM_START);
+	strcpy(service.report.text, "The mount failed.");
+	facts.wanted = RF_WANTED_STOPPED;
+	facts.record.serial = service.report.serial = 1;
+	expect_after(0, false, RF_RUN_FAILED, RF_PROBLEM_STOP);
+	assert_non_null(strstr(service.view.text, "The mount failed."));
+	assert_false(wants_move);
+	facts.wanted = RF_WANTED_UNMOUNTED;
+	facts.record.serial = 2;
+	service.is_requested = true;
+	expect_after(0, false, RF_RUN_STOPPING, 0);
+	report_state(RF_RUN_STOPPED, 0);
+	expect_after(0, false, RF_RUN_STOPPED, 0);
+}
+
 static void long_detail_leaves_room_for_the_remedy(void **state)
 {
 	const struct rf_service_subject subject = {"HOST", "vol0", "a"};
@@ -168,6 +186,7 @@ int main(void)
 		cmocka_unit_test_setup(restart_of_the_supervisor_changes_nothing, take_over),
 		cmocka_unit_test_setup(failure_lasts_until_a_run_or_a_request, take_over),
 		cmocka_unit_test_setup(stopped_service_never_moves, take_over),
+		cmocka_unit_test_setup(failed_mount_ends_the_wait_for_a_stop, take_over),
 		cmocka_unit_test(long_detail_leaves_room_for_the_remedy),
 		cmocka_unit_test(terms_replace_whole_values_of_one_key),
 	};
