@@ -135,6 +135,13 @@ static bool is_move_due(const struct rf_service_view *v, const struct rf_local_s
 		 (r->state == RF_RUN_STARTING || r->state == RF_RUN_RESTARTING)));
 }
 
+/* During an orderly stop, the supervisor does not report the progress of a request. */
+static bool has_completed_stop(const struct rf_local_service *s,
+			       const struct rf_leader_facts *f)
+{
+	return s->view.state == RF_RUN_STOPPED && s->view.wanted == f->wanted;
+}
+
 static const char *get_requesting_user(const struct rf_local_service *s,
 				       const struct rf_leader_facts *f)
 {
@@ -153,8 +160,7 @@ bool rf_derive_view(struct rf_service_view *v, const struct rf_local_service *s,
 		set_view_state(v, RF_RUN_FAILED, RF_PROBLEM_RECORDS,
 			       "The record of the stopped services is unreadable.");
 	else if (f->is_stopping)
-		set_view_state(v,
-			       f->wanted > RF_WANTED_RUNNING ? RF_RUN_STOPPED : RF_RUN_STOPPING,
+		set_view_state(v, has_completed_stop(s, f) ? RF_RUN_STOPPED : RF_RUN_STOPPING,
 			       0, "");
 	else if (f->now_ns > s->reported_ns + SILENCE_NS)
 		set_view_state(v, RF_RUN_FAILED, RF_PROBLEM_SILENT, SILENCE_TEXT);

@@ -152,6 +152,23 @@ static void failed_mount_ends_the_wait_for_a_stop(void **state)
 	expect_after(0, false, RF_RUN_STOPPED, 0);
 }
 
+static void stop_during_a_move_is_not_complete(void **state)
+{
+	for (int is_stopped = 0; is_stopped < 2; is_stopped++) {
+		const enum rf_run_state before = is_stopped ? RF_RUN_STOPPED : RF_RUN_RUNNING;
+
+		take_over(state);
+		facts.wanted = is_stopped ? RF_WANTED_STOPPED : RF_WANTED_RUNNING;
+		report_state(before, 0);
+		expect_after(0, false, before, 0);
+		facts.is_stopping = true;
+		expect_after(0, false, is_stopped ? before : RF_RUN_STOPPING, 0);
+		facts.wanted++;
+		expect_after(0, false, RF_RUN_STOPPING, 0);
+		expect_after(1, false, RF_RUN_STOPPING, 0);
+	}
+}
+
 static void long_detail_leaves_room_for_the_remedy(void **state)
 {
 	const struct rf_service_subject subject = {"HOST", "vol0", "a"};
@@ -187,6 +204,7 @@ int main(void)
 		cmocka_unit_test_setup(failure_lasts_until_a_run_or_a_request, take_over),
 		cmocka_unit_test_setup(stopped_service_never_moves, take_over),
 		cmocka_unit_test_setup(failed_mount_ends_the_wait_for_a_stop, take_over),
+		cmocka_unit_test(stop_during_a_move_is_not_complete),
 		cmocka_unit_test(long_detail_leaves_room_for_the_remedy),
 		cmocka_unit_test(terms_replace_whole_values_of_one_key),
 	};

@@ -234,8 +234,7 @@ static void print_ordered_service(const struct service_order *o,
 		       tool.command, s->name);
 	else if (rf_action_is_stop(o->action))
 		printf("%s is stopped, and its filesystems are %s on %s. It stays stopped "
-		       "until you "
-		       "run `ringfence start %s`.\n",
+		       "until you run `ringfence start %s`.\n",
 		       s->name, unmounts ? "unmounted" : "mounted", s->host, s->name);
 	else
 		printf("%s %s on %s.\n", s->name, s->serial ? "runs" : "already runs", s->host);
