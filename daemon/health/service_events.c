@@ -28,8 +28,8 @@ static void describe_service_change(struct rf_service_change *c, const struct vo
 	if (c->outage_ms)
 		rf_append(c->text, sizeof(c->text), " after an outage of %.1f s",
 			  (double)c->outage_ms / 1000);
-	if (*v->user)
-		rf_append(c->text, sizeof(c->text), ", as %s has requested", v->user);
+	if (*c->user)
+		rf_append(c->text, sizeof(c->text), ", as %s has requested", c->user);
 	rf_append(c->text, sizeof(c->text), ".");
 	if (v->state == RF_RUN_STOPPED && *v->text)
 		rf_append(c->text, sizeof(c->text), " Reason: %s", v->text);
@@ -70,6 +70,8 @@ void rf_announce_service_change(struct volume_state *m, const struct rf_local_se
 									      : "leader-change",
 		.user = v->user};
 
+	if (v->state == RF_RUN_RUNNING && old->is_planned)
+		c.user = old->user;
 	if (v->state == RF_RUN_RUNNING && old->down_since_ns)
 		c.outage_ms = (rf_loop_clock_ns() - old->down_since_ns) / RF_MS_NS;
 	describe_service_change(&c, m, v);

@@ -37,7 +37,7 @@ struct rf_service_view {
 	enum rf_run_problem problem;
 	enum rf_wanted wanted;
 	bool is_planned;                  /* A request explains this transient state. */
-	char user[RF_SERVICE_USER_BYTES]; /* The user who has stopped the service, or "". */
+	char user[RF_SERVICE_USER_BYTES]; /* The user who has asked for the state, or "". */
 	/* The problem, what the state waits for, or the reason for a wanted stop. */
 	char text[RF_SUPERVISE_TEXT_BYTES];
 };

@@ -50,6 +50,8 @@ static void find_serials(const struct rf_leader_state *k, const char *service,
 		if (!e.action || e.action > RF_ACTION_RESTART ||
 		    (*e.service && strcmp(e.service, service)))
 			continue;
+		if (!w->serial)
+			strcpy(w->user, e.user);
 		w->serial = MAX(w->serial, e.unix_ns);
 		if (e.action == RF_ACTION_RESTART)
 			w->restart_serial = MAX(w->restart_serial, e.unix_ns);

@@ -24,10 +24,11 @@ struct rf_wanted_state {
 	 * restart. The values increase. 0 means that the records no longer hold such a request.
 	 */
 	uint64_t serial, restart_serial;
+	char user[RF_SERVICE_USER_BYTES]; /* The user of the stop or the last request, or "". */
 	/* The remaining fields describe a stop. They are 0 or "" if they are unknown. */
 	uint64_t unix_ns;
 	uint32_t node;
-	char user[RF_SERVICE_USER_BYTES], reason[RF_SERVICE_REASON_BYTES];
+	char reason[RF_SERVICE_REASON_BYTES];
 };
 
 /*

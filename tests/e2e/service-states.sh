@@ -55,8 +55,8 @@ must 10 "the history has the failure" eval 'tool 2 history --config "$LAB/node2.
 
 say "A restart of the daemon is no change, even after a request."
 expect_exit 0 tool 2 stop db
-expect_exit 0 tool 2 start db
-must 10 "the start is reported" lab_has_event 'db running requested'
+SUDO_USER=ann expect_exit 0 tool 2 start db
+must 10 "the start is reported" lab_has_event 'db running requested user=ann .*as ann has requested'
 : >"$LAB/events"
 restart_daemon USR2 1
 await_protected a
