@@ -3,6 +3,7 @@
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/status/fault_table.h"
 #include "readiness.h"
+#include "service_reports.h"
 
 static bool has_fault(const struct rf_condition *c, enum rf_fault fault)
 {
@@ -109,8 +110,13 @@ void rf_readiness_update(struct volume_state *m, const struct rf_condition *cons
 							    .obstacle = {m->number, n, code}});
 	}
 	follow_leader(m, &v);
+	if (!v.has_leader || !report[v.owner] || !report[v.owner]->is_active ||
+	    report[v.owner]->is_service_down)
+		return;
 	/* A requested move ends when the next leader runs the services. */
-	if (v.epoch > m->planned_move.epoch && v.has_leader && report[v.owner] &&
-	    report[v.owner]->is_active && !report[v.owner]->is_service_down)
+	if (v.epoch > m->planned_move.epoch)
 		m->planned_move.epoch = 0;
+	if (v.owner != p->daemon->config.node &&
+	    report[v.owner]->services.count >= m->services.count)
+		rf_service_forget_stale_views(m);
 }

@@ -150,6 +150,13 @@ void rf_service_report_store(const struct area_state *p, uint32_t from,
 	}
 }
 
+void rf_service_forget_stale_views(struct volume_state *m)
+{
+	rf_each_local_service (m, s)
+		if (!rf_report_is_current(m->area_state, MAX(s->view_ns, m->role_since_ns)))
+			s->view = (struct rf_service_view){0};
+}
+
 const struct rf_service_view *rf_service_get_view(const struct volume_state *m,
 						  const struct rf_local_service *s)
 {

@@ -21,6 +21,11 @@ bool rf_service_report_encode(struct rf_wire_service *out, const struct volume_s
 void rf_service_report_store(const struct area_state *area_state, uint32_t from,
 			     const struct rf_wire_service *report);
 
+/*
+ * Forgets the views that the current leader does not repeat, although it claims to run all
+ * services. A leader with release 0.4.0 has then started a service that was stopped.
+ */
+void rf_service_forget_stale_views(struct volume_state *volume);
 /* Returns the view of the current leader, or NULL if it has reported none. */
 const struct rf_service_view *rf_service_get_view(const struct volume_state *volume,
 						  const struct rf_local_service *service);

@@ -81,6 +81,15 @@ lab_await_verdict '^OK: web was stopped by'
 expect_exit 0 tool 1 start web
 expect "no fault was reported: $(cat "$LAB/events")" eval '! lab_has_event degraded'
 
+say "A stop is no longer shown under a leader that reports no single services, as release 0.4.0 does."
+expect_exit 0 tool 1 stop web
+lab_await_verdict '^OK: web was stopped by'
+lab_filter 2 'chain out { type filter hook output priority 0; meta l4proto udp udp length > 900 drop; }'
+LAB_VERDICT_S=20 lab_await_verdict '^OK: web runs on b' 1
+lab_heal 2
+lab_await_verdict '^OK: web was stopped by'
+expect_exit 0 tool 1 start web
+
 say "A failed move returns the service, even beyond handovers-per-hour."
 lab_report 1 db $LAB_FAILED problem=1 flags=1
 for _ in 1 2 3 4; do
