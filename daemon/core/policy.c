@@ -63,8 +63,8 @@ static bool is_limit_reached(const struct rf_core *c, const struct volume *v)
 }
 
 /*
- * Return true if a failed start would undo a requested handover. The next leadership follows an
- * impairment, so this exception to the limit cannot repeat itself.
+ * Return true if a failed start would undo a requested handover (rule FAILED_MOVE). The next
+ * leadership follows an impairment, so this exception to the limit cannot repeat itself.
  */
 static bool is_failed_move(const struct volume *v, enum rf_impairment_kind kind)
 {
@@ -72,7 +72,8 @@ static bool is_failed_move(const struct volume *v, enum rf_impairment_kind kind)
 	for (uint32_t i = 0; i < RF_PAST_HANDOVERS; i++)
 		if (v->policy.handover[i].epoch == v->leadership.history.prev_epoch)
 			return false;
-	return kind == RF_IMPAIRED_START && v->leadership.history.cause == RF_CAUSE_HANDOVER;
+	return RF_RULE(FAILED_MOVE, kind == RF_IMPAIRED_START) &&
+	       v->leadership.history.cause == RF_CAUSE_HANDOVER;
 }
 
 /* Return why `node` last gave up the volume within the past hour, or RF_CAUSE_NONE. */
