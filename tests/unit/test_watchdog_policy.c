@@ -126,6 +126,12 @@ void rf_log(enum rf_log_level level, const char *format, ...)
 	va_end(ap);
 }
 
+int rf_log_fatal(int code, const char *text)
+{
+	rf_log(RF_LOG_ERR, "%s", text);
+	return code;
+}
+
 static void make(enum rf_config_watchdog mode)
 {
 	memset(&d, 0, sizeof(d));
