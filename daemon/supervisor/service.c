@@ -28,6 +28,7 @@ static void adopt_service(struct service *s, const struct observation *o)
 	s->has_ready_file = run_file_exists(s, RF_SERVICE_READY_FILE);
 	m->is_ready = s->has_ready_file && has_devices;
 	m->is_checking = false;
+	machine_on_progress(m, supervisor.now_ms);
 	part_adopt(&m->filesystems, m->is_ready           ? RF_PART_WORKING
 				    : d->mounts || *d->vg ? o->filesystems
 							  : RF_PART_ABSENT);

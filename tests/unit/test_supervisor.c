@@ -504,6 +504,32 @@ static void a_silent_daemon_changes_nothing(void **state)
 	assert_int_equal(h.stops, 0);
 }
 
+static void an_exit_while_the_daemon_is_silent_is_no_stop_by_hand(void **state)
+{
+	(void)state;
+	h.in.leadership = LEAD_UNKNOWN;
+	report_unit_failure(RF_PROBLEM_EXIT);
+	run_for(1000);
+	h.in.leadership = LEAD_ACTIVE;
+	run_for(1000);
+	assert_state(RUNNING, NONE, false);
+	assert_int_equal(h.m.restarts, 1);
+}
+
+static void the_restart_of_a_hung_service_outlasts_a_silent_daemon(void **state)
+{
+	(void)state;
+	h.check_result = RF_CHECK_FAILED;
+	h.does_stop_hang = true;
+	run_for(7000);
+	assert_state(RESTARTING, CHECK, false);
+	h.in.leadership = LEAD_UNKNOWN;
+	run_for(1000);
+	h.in.leadership = LEAD_ACTIVE;
+	run_for(KILL_HUNG_MS);
+	assert_true(h.kills);
+}
+
 static enum unit_event leave_active_state(uint32_t job, const char *result)
 {
 	struct unit_state u = {.now.activity = UNIT_ACTIVE};
@@ -571,6 +597,8 @@ int main(void)
 		ON_LEADER(an_orderly_stop_keeps_the_parts_until_the_release),
 		ON_LEADER(a_lost_leadership_removes_the_address_before_the_units_stop),
 		ON_LEADER(a_silent_daemon_changes_nothing),
+		ON_LEADER(an_exit_while_the_daemon_is_silent_is_no_stop_by_hand),
+		ON_LEADER(the_restart_of_a_hung_service_outlasts_a_silent_daemon),
 		cmocka_unit_test(only_a_job_makes_an_exit_a_requested_stop),
 		cmocka_unit_test(the_result_of_a_job_shows_a_failed_start),
 	};

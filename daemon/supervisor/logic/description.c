@@ -199,7 +199,7 @@ void machine_describe(struct machine *m, const struct machine_input *in)
 	const enum rf_run_state previous = m->state;
 	const bool is_leader = in->leadership == LEAD_ACTIVE;
 
-	if (in->leadership == LEAD_UNKNOWN || (is_leader && !in->units.is_known && m->is_ready))
+	if (is_leader && !in->units.is_known && m->is_ready)
 		return;
 	*m->unit = *m->text = 0;
 	m->deadline_ms = 0;

@@ -268,8 +268,7 @@ static void choose_level(const struct step *s)
 	}
 	if (!s->is_leader || in->is_removed) {
 		level = in->leadership == LEAD_RELEASING ? RF_LEVEL_DEVICES : RF_LEVEL_NONE;
-		m->is_frozen =
-			in->leadership == LEAD_STOPPING || in->leadership == LEAD_UNKNOWN;
+		m->is_frozen = in->leadership == LEAD_STOPPING;
 	}
 	m->level = level;
 }
@@ -322,8 +321,7 @@ static void update_readiness(const struct step *s)
 	struct machine *m = s->m;
 	const bool was_ready = m->is_ready;
 
-	if (s->in->leadership == LEAD_UNKNOWN ||
-	    (s->is_leader && m->is_frozen && !s->in->is_held))
+	if (s->is_leader && m->is_frozen && !s->in->is_held)
 		return;
 	m->is_ready = s->is_leader && !m->is_frozen && m->level == RF_LEVEL_SERVICE &&
 		      m->filesystems.state == PART_UP && m->addresses.state == PART_UP &&
@@ -485,6 +483,13 @@ void machine_step(struct machine *m, const struct machine_input *in, struct mach
 			       .is_maintenance = in->orders->flags & RF_ORDER_MAINTENANCE};
 
 	*a = (struct machine_actions){0};
+	/* A failure and a restart that has begun wait for the daemon, and no start times out.
+	 */
+	if (in->leadership == LEAD_UNKNOWN) {
+		m->is_frozen = true;
+		m->progress_ms = in->now_ms;
+		return;
+	}
 	if (in->leadership == LEAD_ACTIVE && in->epoch != m->epoch)
 		begin_epoch(&s);
 	if (in->leadership == LEAD_NONE || (m->was_held && !in->is_held))
