@@ -151,12 +151,23 @@ static void carry_out(struct service *s, const struct machine_actions *a)
 		has_time_come(m->deadline_ms);
 }
 
+/* Maintenance mode or a stop may have been requested while no supervisor ran. */
+static enum leadership get_confirmed_leadership(const struct service *s)
+{
+	const struct volume *v = s->volume;
+
+	return v->leadership == LEAD_ACTIVE && s->m->epoch == v->epoch &&
+			       s->orders.epoch != v->epoch
+		       ? LEAD_UNKNOWN
+		       : v->leadership;
+}
+
 static void step_machine(struct service *s)
 {
 	const struct volume *v = s->volume;
 	struct machine_input in = {.now_ms = supervisor.now_ms,
 				   .service = &s->context.service,
-				   .leadership = v->leadership,
+				   .leadership = get_confirmed_leadership(s),
 				   .epoch = v->epoch,
 				   .orders = &s->orders,
 				   .is_held = s->is_held,
