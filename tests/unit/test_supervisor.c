@@ -530,6 +530,23 @@ static void the_restart_of_a_hung_service_outlasts_a_silent_daemon(void **state)
 	assert_true(h.kills);
 }
 
+static void a_service_of_another_release_never_counts_as_starting(void **state)
+{
+	(void)state;
+	machine_init(&h.m);
+	part_adopt(&h.m.filesystems, RF_PART_WORKING);
+	part_adopt(&h.m.addresses, RF_PART_WORKING);
+	h.m.is_ready = true;
+	h.orders.wanted = RF_WANTED_UNKNOWN;
+	for (unsigned i = 0; i < 100 && h.m.state != RF_RUN_RUNNING; i++) {
+		assert_int_equal(h.m.state, RF_RUN_UNKNOWN);
+		run_for(TICK_MS);
+		h.orders.wanted = RF_WANTED_RUNNING;
+	}
+	assert_state(RUNNING, NONE, false);
+	assert_int_equal(h.starts + h.stops + h.mounts, 0);
+}
+
 static enum unit_event leave_active_state(uint32_t job, const char *result)
 {
 	struct unit_state u = {.now.activity = UNIT_ACTIVE};
@@ -599,6 +616,7 @@ int main(void)
 		ON_LEADER(a_silent_daemon_changes_nothing),
 		ON_LEADER(an_exit_while_the_daemon_is_silent_is_no_stop_by_hand),
 		ON_LEADER(the_restart_of_a_hung_service_outlasts_a_silent_daemon),
+		ON_LEADER(a_service_of_another_release_never_counts_as_starting),
 		cmocka_unit_test(only_a_job_makes_an_exit_a_requested_stop),
 		cmocka_unit_test(the_result_of_a_job_shows_a_failed_start),
 	};

@@ -194,12 +194,20 @@ static void describe_leftovers(struct machine *m, const struct machine_input *in
 	m->wants_move = is_late;
 }
 
+/* Returns true while a service that another release has started awaits its first check. */
+static bool is_unexamined(const struct machine *m, const struct machine_input *in)
+{
+	return m->state == RF_RUN_UNKNOWN && m->is_ready && in->units.are_active &&
+	       (!m->has_wanted ||
+		(m->is_checking && in->now_ms - m->start_ms < FIRST_CHECK_WAIT_MS));
+}
+
 void machine_describe(struct machine *m, const struct machine_input *in)
 {
 	const enum rf_run_state previous = m->state;
 	const bool is_leader = in->leadership == LEAD_ACTIVE;
 
-	if (is_leader && !in->units.is_known && m->is_ready)
+	if (is_leader && ((!in->units.is_known && m->is_ready) || is_unexamined(m, in)))
 		return;
 	*m->unit = *m->text = 0;
 	m->deadline_ms = 0;

@@ -27,6 +27,8 @@
 /* The parts of an earlier leadership may delay a start for this long. */
 #define LEFTOVERS_MS 5000
 #define PART_STOP_MS 30000
+/* An adopted service has no state for this long, which is below RF_SUPERVISE_SILENCE_MS. */
+#define FIRST_CHECK_WAIT_MS 10000
 
 enum leadership {
 	LEAD_UNKNOWN, /* The daemon has not replied, so nothing changes. */

@@ -30,10 +30,17 @@ signal_supervisor() {
 	say "systemctl kill --kill-whom=main --signal $1 ringfence-supervisor"
 }
 
+count_changes() {
+	on "$HOST" journalctl -q -u ringfenced | grep -c service-change
+}
+
 expect_adoption() {
+	local changes
+	changes=$(count_changes)
 	replace_supervisor "$1"
 	await_protection
 	expect_undisturbed
+	expect "$1 has caused an event" [ "$(count_changes)" = "$changes" ]
 }
 
 replaced_supervisor() {
@@ -42,6 +49,7 @@ replaced_supervisor() {
 	expect_adoption 'systemctl restart ringfence-supervisor ringfenced'
 	# Another release cannot read the saved state.
 	expect_adoption 'systemctl stop ringfence-supervisor; rm /run/ringfence-services/data/state; systemctl start ringfence-supervisor'
+	expect_adoption 'systemctl stop ringfence-supervisor; rm /run/ringfence-services/data/state; systemctl restart ringfenced'
 	expect_log
 }
 
