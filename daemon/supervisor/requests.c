@@ -197,9 +197,12 @@ static void serve_release(struct client *c, struct volume *v)
 	bool is_complete = true;
 
 	if (!c->is_applied) {
-		c->is_applied = v->is_releasing = supervisor.has_news = true;
+		c->is_applied = true;
 		c->since_ms = supervisor.now_ms;
 	}
+	/* A new supervisor can receive the request before it learns of the stop. */
+	if (v->leadership == LEAD_STOPPING)
+		v->is_releasing = supervisor.has_news = true;
 	each_service_of (v, s) {
 		const struct part *parts[] = {&s->m->filesystems, &s->m->addresses};
 

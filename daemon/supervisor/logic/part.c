@@ -62,6 +62,8 @@ bool part_finish(struct part *p, enum rf_step_result result, const char *text, l
 		finish_part_stop(p, result, now_ms);
 		return false;
 	}
+	if (result == RF_STEP_OK)
+		*p->text = 0;
 	/* What has worked before a failed update is still in use. */
 	if (!p->is_updating)
 		p->state = result == RF_STEP_OK ? PART_UP : PART_DIRTY;
