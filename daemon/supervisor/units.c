@@ -124,8 +124,9 @@ void units_examine(struct service *s, struct unit_summary *sum)
 			examine_main_unit(s, i, sum);
 		s->has_new_stamps |= get_role(s, i) == MEMBER_TIMER && w->has_changed;
 	}
+	/* A shutdown stops the dependents, but leaves the generated units active. */
 	for (const struct front_unit *f = s->front; f < s->front + s->fronts; f++)
-		sum->has_user |= f->level == RF_LEVEL_MOUNTS &&
+		sum->has_user |= f->level == RF_LEVEL_MOUNTS && !supervisor.is_shutdown &&
 				 f->watch->state.now.activity == UNIT_ACTIVE;
 }
 
