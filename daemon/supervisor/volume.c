@@ -8,6 +8,7 @@
 #include "bus.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/service/stop/units.h"
+#include "daemon/service/stop/writeback.h"
 #include "session.h"
 #include "volume.h"
 #include "worker.h"
@@ -156,7 +157,8 @@ static struct part_goal find_device_goal(const struct volume *v)
 		goal.may_start |= is_needed && has_time_come(m->retry_ms);
 		goal.may_stop &= s->is_adopted && !machine_has_parts(m) && !m->stop_ms;
 	}
-	goal.may_start &= v->leadership == LEAD_ACTIVE && !is_recycled;
+	goal.may_start &=
+		v->leadership == LEAD_ACTIVE && !is_recycled && worker_is_idle(&v->cutter);
 	return goal;
 }
 
@@ -166,13 +168,16 @@ static struct part_goal find_device_goal(const struct volume *v)
  */
 static void end_leadership(struct volume *v)
 {
+	/* The adoption may wait for an earlier worker that only the cut can unblock. */
+	const bool has_devices = v->is_adopted ? v->devices.state != PART_DOWN
+					       : rf_writeback_has_service(v->name);
 	bool has_addresses = false, is_used = false;
 
 	each_service_of (v, s) {
 		has_addresses |= s->m->addresses.state != PART_DOWN;
 		is_used |= s->m->filesystems.state != PART_DOWN || s->m->stop_ms;
 	}
-	if (v->devices.state != PART_DOWN && !v->is_cut && worker_is_idle(&v->cutter)) {
+	if (has_devices && !v->is_cut && worker_is_idle(&v->cutter)) {
 		v->is_cut = true;
 		worker_submit(&v->cutter, "ringfence-cut", get_volume_context(v),
 			      &(struct task_request){.kind = TASK_CUT_DEVICES});
