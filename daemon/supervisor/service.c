@@ -36,7 +36,7 @@ static void adopt_service(struct service *s, const struct observation *o)
 				  : d->addresses ? o->addresses
 						 : RF_PART_ABSENT);
 	m->addresses.is_outdated = true;
-	volume_adopt(s->volume, o->devices, s->saved->devices_epoch);
+	volume_adopt(s->volume, o->devices, o->devices_epoch ?: s->saved->devices_epoch);
 }
 
 static void finish_step(struct service *s, struct part *part, const struct task_reply *r)

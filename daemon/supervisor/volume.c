@@ -57,8 +57,7 @@ void volume_adopt(struct volume *v, enum rf_part_state devices, uint64_t epoch)
 		return;
 	v->is_adopted = true;
 	part_adopt(&v->devices, devices);
-	/* After an upgrade, no epoch is saved. A service must not take its devices for old
-	 * ones. */
+	/* Release 0.4.0 has recorded no epoch for the devices of a running service. */
 	if (!epoch && v->role >= LEAD_ACTIVE)
 		epoch = v->epoch;
 	v->devices_epoch = devices == RF_PART_BROKEN ? UINT64_MAX : epoch;

@@ -118,6 +118,11 @@ static uint64_t read_volume_number(const char *volume, const char *name)
 		       : 0;
 }
 
+uint64_t rf_devices_get_epoch(const char *volume)
+{
+	return read_volume_number(volume, "epoch");
+}
+
 /* The stop of another volume can remove the parent of the links. Returns 0 or -errno. */
 static int create_volume_directory(const char *parent, const char *volume)
 {
@@ -130,7 +135,7 @@ static int create_volume_directory(const char *parent, const char *volume)
 
 static enum rf_step_result claim_for_epoch(const char *volume, char *text)
 {
-	const uint64_t opened = read_volume_number(volume, "epoch");
+	const uint64_t opened = rf_devices_get_epoch(volume);
 	uint64_t epoch;
 	int rc;
 
@@ -432,7 +437,7 @@ bool step_devices_adopt(const char *volume)
 {
 	char text[RF_STEP_TEXT_BYTES] = "";
 
-	if (!step_exists(step_volume_record(volume, "")) || read_volume_number(volume, "epoch"))
+	if (!step_exists(step_volume_record(volume, "")) || rf_devices_get_epoch(volume))
 		return false;
 	if (!is_cut_off(volume)) {
 		visit_devices(volume, "*.{client,nbd}", adopt_connection, text);

@@ -60,6 +60,9 @@ enum rf_step_result rf_devices_stop(const char *volume, char text[RF_STEP_TEXT_B
 /* Opens no device, and does not block. Devices of an earlier leadership are BROKEN once cut. */
 enum rf_part_state rf_devices_observe(const char *volume, char text[RF_STEP_TEXT_BYTES]);
 
+/* Returns the epoch for which the devices were opened, or 0 if none is recorded. */
+uint64_t rf_devices_get_epoch(const char *volume);
+
 /* ---- The volume group, the mounts and the bind mounts of a service ---- */
 
 /* Needs the devices. Its children, such as e2fsck, may run for a long time. */

@@ -76,6 +76,7 @@ static void adopt_parts(const struct rf_service *s, struct task_reply *r)
 	lock = lock_part("volume", s->volume, LOCK_STORAGE);
 	rf_steps_adopt(s);
 	r->observation.devices = rf_devices_observe(s->volume, r->text);
+	r->observation.devices_epoch = rf_devices_get_epoch(s->volume);
 	close(lock);
 	r->observation.filesystems = rf_filesystems_observe(s, r->text);
 	r->observation.addresses = rf_addresses_observe(s, r->text);

@@ -68,6 +68,7 @@ struct task_request {
 
 struct observation {
 	enum rf_part_state devices, filesystems, addresses;
+	uint64_t devices_epoch; /* TASK_ADOPT: the result of rf_devices_get_epoch(). */
 	bool has_progress;
 	uint64_t dead;  /* Has a bit for each member whose daemon has exited. */
 	uint32_t flags; /* Holds RF_REPORT_* bits. */
