@@ -49,13 +49,13 @@ static void on_guard_reply(struct volume *v, const struct rf_ctl_done *done)
 		return;
 	}
 	channel_close(&v->guard);
-	if (done->code == RF_EXIT_AGAIN)
-		return;
-	v->guard.retry_ms = rf_boot_ms() + REFUSED_RETRY_MS;
 	if (!v->is_refused)
 		journal(SD_WARNING, "%s: ringfenced has refused a session: %.199s", v->name,
 			done->text);
 	v->is_refused = true;
+	if (done->code == RF_EXIT_AGAIN)
+		return;
+	v->guard.retry_ms = rf_boot_ms() + REFUSED_RETRY_MS;
 	set_role(v, LEAD_NONE);
 }
 
