@@ -173,6 +173,12 @@ bool rf_hooks_is_script_trusted(const char *path, char why[RF_PROGRAM_TEXT_BYTES
 bool rf_hooks_examine_script(struct rf_program *script, const char *path,
 			     char why[RF_PROGRAM_TEXT_BYTES]);
 
+/*
+ * Returns true if the event prepares a leadership, and the services still have the devices of
+ * an earlier one. A filesystem with an outdated cache may use them.
+ */
+bool rf_hooks_has_old_devices(const struct rf_hooks_call *c);
+
 /* Returns true if no script handles the event, so that no process needs to be started. */
 bool rf_hooks_has_no_script(const struct rf_hooks_setup *setup,
 			    const struct rf_hooks_call *call);

@@ -186,7 +186,8 @@ static bool try_complete_without_job(uint32_t i)
 		return false;
 	if (e->verb == HOOK_CANCEL)
 		return rf_runner_reply(&quiet);
-	*ready = !rf_hooks_has_no_script(rf_runner.setup, &e->call);
+	*ready = !rf_hooks_has_no_script(rf_runner.setup, &e->call) ||
+		 rf_hooks_has_old_devices(&e->call);
 	return !*ready && report_without_running(&e->call, 0);
 }
 

@@ -48,5 +48,5 @@ install-systemd: $(B)/ringfence.catalog $(B)/bin/ringfence-generator
 	$(call rf_install,0644,$(CATALOGDIR),$(B)/ringfence.catalog)
 	$(call rf_install,0644,$(DATADIR)/systemd,$(addprefix tools/integration/systemd/hooks-,chroot.conf modules.conf reboot.conf))
 	$(call rf_install,0755,$(DATADIR)/systemd,tools/integration/systemd/daemon-ends tools/integration/udev/await-key)
-	$(call rf_install,0755,$(SYSCONFDIR)/ringfence/hooks.d,$(addprefix tools/integration/systemd/,40-storage 50-systemd))
+	$(call rf_install,0755,$(SYSCONFDIR)/ringfence/hooks.d,tools/integration/systemd/50-systemd)
 	$(if $(DESTDIR),,@tools/integration/systemd/prepare '$(SYSUSERSDIR)/ringfence.conf' '$(TMPFILESDIR)/ringfence.conf')
