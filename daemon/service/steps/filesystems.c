@@ -69,7 +69,11 @@ static bool put_mount_record(struct rf_mount_records *r, dev_t device, const cha
 	return true;
 }
 
-/* Works as mount(8) does, but ignores /etc/fstab. */
+/*
+ * Works as mount(8) does, but ignores /etc/fstab, and never falls back to a read-only mount.
+ * systemd must not find the option _netdev in utab, because a shutdown would then unmount the
+ * filesystem while the daemon still runs ("Default Dependencies" in systemd.mount(5)).
+ */
 static enum rf_step_result mount_device(const char *source, const char *path, const char *type,
 					const char *options, char *text)
 {
@@ -78,6 +82,7 @@ static enum rf_step_result mount_device(const char *source, const char *path, co
 	int rc = -ENOMEM;
 
 	if (c && !mnt_context_set_optsmode(c, MNT_OMODE_NOTAB) &&
+	    !mnt_context_disable_mtab(c, 1) && !mnt_context_enable_rwonly_mount(c, 1) &&
 	    !mnt_context_set_source(c, source) && !mnt_context_set_target(c, path) &&
 	    !mnt_context_set_fstype(c, type) && !mnt_context_set_options(c, options))
 		rc = mnt_context_get_excode(c, mnt_context_mount(c), cause, sizeof(cause));
