@@ -15,6 +15,7 @@
 
 #include "content.h"
 #include "daemon/lib/sys/mount_table.h"
+#include "daemon/service/copy_marker.h"
 #include "filesystems.h"
 #include "mount_point.h"
 #include "volume_group.h"
@@ -118,6 +119,12 @@ static enum rf_step_result start_mount(const struct rf_service *s,
 			 ?: step_content_probe(device, &content, text);
 	if (result)
 		return result;
+	if (rf_copy_get_state(m->path) == RF_COPY_PENDING)
+		return step_report(
+			text, RF_STEP_FAILED_EVERYWHERE,
+			"The copy of %s to the volume is incomplete. Run ringfence setup "
+			"again with --copy on this host.",
+			m->path);
 	if (step_is_filesystem_live(number, content.type))
 		return step_fail(text, "%s is already mounted. Unmount it.", device);
 	result = step_content_check(device, &content, text);

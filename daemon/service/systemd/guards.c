@@ -10,6 +10,7 @@
 
 #include "daemon/lib/sys/errmsg.h"
 #include "daemon/service/checks/profile.h"
+#include "daemon/service/copy_marker.h"
 #include "daemon/service/local_request.h"
 #include "daemon/service/stop/units.h"
 #include "daemon/service/text_file.h"
@@ -19,9 +20,6 @@
 /* systemd ignores a setting that begins with X- (systemd.unit(5)). */
 #define MOUNT_SETTING "\nX-RingfenceMount="
 #define REMOVAL_NAME "after-ringfence.conf"
-/* This prefix and a mount point, with % for /, name a file that exists during `setup --copy`.
- */
-#define COPY_MARKER_PREFIX "/var/lib/ringfence/copying"
 #define MEMBERS_MAX 128u
 
 struct member {
@@ -202,16 +200,6 @@ static void write_guards(struct update *u, const struct rf_service *s, struct me
 		write_guard(u, s, &m->member[i], &profiles);
 }
 
-/* After an interrupted copy, the local files are still the only data. */
-static bool is_copy_incomplete(const char *directory)
-{
-	char marker[PATH_MAX], *name = strdupa(directory);
-
-	for (char *slash = name; (slash = strchr(slash, '/'));)
-		*slash = '%';
-	return !access(rf_service_path(marker, COPY_MARKER_PREFIX "%s", name), F_OK);
-}
-
 /* Lets a unit start only while the directories that its guard lists are mount points. */
 static bool write_removal_guard(struct update *u, const char *unit, const char *guard)
 {
@@ -229,7 +217,8 @@ static bool write_removal_guard(struct update *u, const char *unit, const char *
 	while ((guard = strstr(guard, MOUNT_SETTING))) {
 		guard += strlen(MOUNT_SETTING);
 		snprintf(path, sizeof(path), "%.*s", (int)strcspn(guard, "\n"), guard);
-		if (!is_copy_incomplete(path))
+		/* After an interrupted copy, the local files are still the only data. */
+		if (rf_copy_get_state(path) == RF_COPY_NONE)
 			has_mount = fprintf(f, "AssertPathIsMountPoint=%s\n", path);
 	}
 	if (fclose(f))
