@@ -54,8 +54,11 @@ void rf_steps_prepare(const struct rf_service *s)
 
 enum rf_step_result rf_steps_rehearse(const struct rf_service *s, char text[RF_STEP_TEXT_BYTES])
 {
+	/* A mounted filesystem hides its mount point, and may stall or fail. */
+	const bool is_mounted = step_exists(rf_service_record(s->volume, s->name, "mounts"));
+
 	if (step_devices_rehearse(s->volume, text) || (*s->vg && step_group_check_host(text)) ||
-	    visit_mount_points(s, step_mount_point_rehearse, text))
+	    (!is_mounted && visit_mount_points(s, step_mount_point_rehearse, text)))
 		return RF_STEP_FAILED;
 	return step_addresses_rehearse(s, text);
 }
