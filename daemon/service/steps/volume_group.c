@@ -2,9 +2,11 @@
 /* The record GROUP.vg holds the UUID of an active group. See volume_group.h. */
 #include <argz.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -125,6 +127,21 @@ static enum rf_step_result claim_group(const char *volume, const char *group,
 				 volume, text);
 }
 
+/* Services that share a group start at once, and a second claim would remove the new maps. */
+static enum rf_step_result claim_group_once(const char *volume, const char *group,
+					    const char *devices, char *text)
+{
+	const int lock = open(step_volume_record(volume, ""), O_RDONLY | O_CLOEXEC);
+	enum rf_step_result result =
+		step_check_record(lock < 0 || flock(lock, LOCK_EX) ? -errno : 0, volume, text);
+
+	if (!result && !step_exists(group_record(volume, group)))
+		result = claim_group(volume, group, devices, text);
+	if (lock >= 0)
+		close(lock);
+	return result;
+}
+
 enum rf_step_result step_group_activate(const char *volume, const char *group,
 					char text[RF_STEP_TEXT_BYTES])
 {
@@ -137,8 +154,7 @@ enum rf_step_result step_group_activate(const char *volume, const char *group,
 				    group, volume);
 	struct step_output out;
 
-	if (!result && !step_exists(group_record(volume, group)))
-		result = claim_group(volume, group, devices, text);
+	result = result ?: claim_group_once(volume, group, devices, text);
 	if (!result && step_run(STEP_ARGV("vgchange", "--devices", devices, "--activate", "y",
 					  "--activationmode", "complete", group),
 				0, &out))
