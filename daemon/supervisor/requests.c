@@ -193,8 +193,8 @@ static void serve_refresh(struct client *c, struct volume *v)
 
 static void serve_release(struct client *c, struct volume *v)
 {
-	const char *warning = "";
-	bool is_complete = true;
+	const char *warning = v->groups.text;
+	bool is_complete = v->groups.state == PART_DOWN;
 
 	if (!c->is_applied) {
 		c->is_applied = true;

@@ -68,6 +68,7 @@ struct volume {
 	bool is_releasing;          /* RF_LOCAL_RELEASE was requested during this stop. */
 	bool is_adopted, is_wanted;
 	struct part devices;
+	struct part groups;     /* Follows the volume groups only during LEAD_RELEASING. */
 	uint64_t devices_epoch; /* The epoch in which the devices were opened; 0 = unknown. */
 	bool is_cut;
 	unsigned updates; /* Counts the completed refreshes of the devices. */

@@ -93,7 +93,10 @@ static void collect_device_step(struct volume *v)
 	const bool was_update = v->devices.is_updating;
 	bool has_failed;
 
-	if (!task)
+	if (task == TASK_STOP_GROUPS)
+		part_finish(&v->groups, (enum rf_step_result)v->worker.reply.result,
+			    v->worker.reply.text, supervisor.now_ms);
+	if (!task || task == TASK_STOP_GROUPS)
 		return;
 	has_failed = part_finish(&v->devices, (enum rf_step_result)v->worker.reply.result,
 				 v->worker.reply.text, supervisor.now_ms);
@@ -186,6 +189,31 @@ static void end_leadership(struct volume *v)
 		session_release(v);
 }
 
+/*
+ * Deactivates the volume groups while the volume is writable. Thin pools, caches and RAID
+ * volumes record a clean shutdown only then. Returns true while that step occupies the worker.
+ */
+static bool release_groups(struct volume *v)
+{
+	struct part_goal goal = {.may_stop = worker_is_idle(&v->worker)};
+	bool has_group = false;
+
+	each_service_of (v, s) {
+		has_group |= *s->context.service.vg && v->devices.state != PART_DOWN;
+		goal.may_stop &= s->is_adopted && s->m->filesystems.state == PART_DOWN;
+	}
+	if (v->groups.state == PART_STOPPING)
+		return true;
+	if (v->leadership != LEAD_RELEASING)
+		part_adopt(&v->groups, has_group ? RF_PART_WORKING : RF_PART_ABSENT);
+	else if (part_step(&v->groups, goal, supervisor.now_ms))
+		worker_submit(&v->worker, DEVICES_WORKER, get_volume_context(v),
+			      &(struct task_request){.kind = TASK_STOP_GROUPS});
+	if (v->groups.state == PART_DIRTY)
+		has_time_come(v->groups.retry_ms);
+	return v->groups.state == PART_STOPPING;
+}
+
 void volume_act(struct volume *v)
 {
 	struct part_goal goal;
@@ -193,7 +221,7 @@ void volume_act(struct volume *v)
 
 	if (v->role == LEAD_NONE)
 		end_leadership(v);
-	if (!v->is_adopted)
+	if (!v->is_adopted || release_groups(v))
 		return;
 	goal = find_device_goal(v);
 	v->is_wanted = goal.is_wanted;

@@ -326,7 +326,7 @@ enum rf_step_result rf_devices_stop(const char *volume, char text[RF_STEP_TEXT_B
 
 	*text = 0;
 	rf_records_visit(volume, "mounts", note_mounted_service, text);
-	result = *text ? RF_STEP_BUSY : step_groups_deactivate(volume, text);
+	result = *text ? RF_STEP_BUSY : rf_groups_deactivate(volume, text);
 	if (result)
 		return result;
 	/* The fence refuses these writes unless this host is still the leader. */

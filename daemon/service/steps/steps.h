@@ -74,6 +74,8 @@ enum rf_step_result rf_filesystems_start(const struct rf_service *s,
  */
 enum rf_step_result rf_filesystems_stop(const char *volume, const char *service,
 					char text[RF_STEP_TEXT_BYTES]);
+/* Deactivates every volume group that a start has activated on a volume. */
+enum rf_step_result rf_groups_deactivate(const char *volume, char text[RF_STEP_TEXT_BYTES]);
 /* Takes at most half a second. A service without a mount or a volume group is WORKING. */
 enum rf_part_state rf_filesystems_observe(const struct rf_service *s,
 					  char text[RF_STEP_TEXT_BYTES]);

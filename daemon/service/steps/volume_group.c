@@ -185,7 +185,7 @@ static enum rf_step_result deactivate_group(const char *volume, const char *reco
 	return RF_STEP_OK;
 }
 
-enum rf_step_result step_groups_deactivate(const char *volume, char text[RF_STEP_TEXT_BYTES])
+enum rf_step_result rf_groups_deactivate(const char *volume, char text[RF_STEP_TEXT_BYTES])
 {
 	enum rf_step_result result = RF_STEP_OK;
 	glob_t records = {0};

@@ -12,8 +12,6 @@
 enum rf_step_result step_group_check_host(char text[RF_STEP_TEXT_BYTES]);
 enum rf_step_result step_group_activate(const char *volume, const char *group,
 					char text[RF_STEP_TEXT_BYTES]);
-/* Deactivates every group that was activated on a volume. */
-enum rf_step_result step_groups_deactivate(const char *volume, char text[RF_STEP_TEXT_BYTES]);
 /* Records a group that the scripts of release 0.4.0 have activated. Returns false if none. */
 bool step_group_adopt(const char *volume, const char *group);
 

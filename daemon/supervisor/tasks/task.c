@@ -36,9 +36,10 @@ static int lock_part(const char *kind, const char *name, off_t byte)
 static enum rf_step_result run_device_step(const char *volume, enum task_kind kind, char *text)
 {
 	const int lock = lock_part("volume", volume, LOCK_STORAGE);
-	const enum rf_step_result result = kind == TASK_START_DEVICES
-						   ? rf_devices_start(volume, text)
-						   : rf_devices_stop(volume, text);
+	const enum rf_step_result result =
+		kind == TASK_START_DEVICES ? rf_devices_start(volume, text)
+		: kind == TASK_STOP_GROUPS ? rf_groups_deactivate(volume, text)
+					   : rf_devices_stop(volume, text);
 
 	close(lock);
 	return result;
@@ -185,6 +186,7 @@ static int run_plain_task(const struct task_context *c, const struct task_reques
 		return 0;
 	case TASK_START_DEVICES:
 	case TASK_STOP_DEVICES:
+	case TASK_STOP_GROUPS:
 		return (int)run_device_step(s->volume, q->kind, text);
 	case TASK_CUT_DEVICES:
 		return (int)rf_devices_cut(s->volume, text);
