@@ -155,6 +155,38 @@ char **rf_bus_get_list(struct rf_bus_object *o, const char *name)
 	return list;
 }
 
+static int on_list_reply(sd_bus_message *m, void *query, sd_bus_error *unused)
+{
+	struct rf_bus_list_query *q = query;
+
+	(void)unused;
+	q->is_answered = true;
+	q->has_failed = sd_bus_message_is_method_error(m, NULL) ||
+			sd_bus_message_enter_container(m, 'v', "as") <= 0 ||
+			sd_bus_message_read_strv(m, &q->list) < 0;
+	return 0;
+}
+
+/* The timeout of a call, or the end of the connection, produces a reply too (sd_bus_call(3)).
+ */
+bool rf_bus_get_lists(sd_bus *bus, struct rf_bus_list_query *queries, size_t count)
+{
+	struct rf_bus_list_query *const end = queries + count;
+	int r = 0;
+
+	for (struct rf_bus_list_query *q = queries; r >= 0 && q < end; q++)
+		r = sd_bus_call_method_async(
+			bus, &q->slot, RF_SYSTEMD, q->path, "org.freedesktop.DBus.Properties",
+			"Get", on_list_reply, q, "ss", RF_SYSTEMD ".Unit", q->name);
+	for (struct rf_bus_list_query *q = queries; q < end; q++) {
+		while (r >= 0 && !q->is_answered)
+			r = sd_bus_process(bus, NULL) ?: sd_bus_wait(bus, UINT64_MAX);
+		q->slot = sd_bus_slot_unref(q->slot);
+		r = q->has_failed ? -EIO : r;
+	}
+	return r >= 0;
+}
+
 static bool text_refers_to_directory(const char *text, const char *directory)
 {
 	for (const char *at = text; (at = strstr(at, directory)); at++)

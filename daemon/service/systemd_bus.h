@@ -75,6 +75,15 @@ sd_bus_message *rf_bus_get_array(struct rf_bus_object *o, const char *name, cons
 bool rf_bus_has_items(struct rf_bus_object *o, const char *name, const char *type);
 /* Returns a NULL-terminated list for rf_bus_free_list(). An empty list may be NULL. */
 char **rf_bus_get_list(struct rf_bus_object *o, const char *name);
+struct rf_bus_list_query {
+	const char *path, *name; /* `name` is a property of the interface Unit. */
+	char **list;             /* Receives what rf_bus_get_list() would return. */
+	bool is_answered, has_failed;
+	sd_bus_slot *slot;
+};
+
+/* Sends all queries before it waits for a reply. Returns false if any has failed. */
+bool rf_bus_get_lists(sd_bus *bus, struct rf_bus_list_query *queries, size_t count);
 /*
  * Returns true if any property contains `directory` or a path below it, as a word or after an
  * equals sign.

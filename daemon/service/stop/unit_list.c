@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "daemon/service/local_request.h"
@@ -17,6 +18,9 @@
 #define MOUNT_POLL_MS 20
 /* This limit ends the search in an ordering cycle. */
 #define MOUNT_DEPTH_MAX 4u
+/* The system bus limits the calls that await a reply (max_replies_per_connection in
+ * dbus-daemon(1)). */
+#define BATCH_UNITS 16u
 
 static struct rf_bound_unit *find_bound_unit(const struct rf_unit_list *l, const char *name)
 {
@@ -57,22 +61,37 @@ static bool add_bound_unit(struct rf_unit_list *l, const char *name)
 	return true;
 }
 
-static bool add_dependent_units(struct rf_unit_list *l, sd_bus *bus, unsigned index)
+/* Reads the order of the units from `first` to `end`, and appends their dependents. */
+static bool add_dependent_units(struct rf_unit_list *l, sd_bus *bus, unsigned first,
+				unsigned end)
 {
-	static const char *const properties[] = {"Unit.BoundBy", "Unit.RequiredBy",
-						 "Unit.ConsistsOf"};
-	struct rf_bus_object o = {.bus = bus, .path = l->unit[index].path};
+	static const char *const properties[] = {"After", "BoundBy", "RequiredBy",
+						 "ConsistsOf"};
+	const size_t each = sizeof(properties) / sizeof(*properties),
+		     count = (end - first) * each;
+	struct rf_bus_list_query *q = calloc(count, sizeof(*q));
+	bool is_complete;
 
-	for (size_t i = 0; i < sizeof(properties) / sizeof(*properties); i++) {
-		char **names = rf_bus_get_list(&o, properties[i]);
+	if (!q)
+		return false;
+	for (size_t i = 0; i < count; i++)
+		q[i] = (struct rf_bus_list_query){.path = l->unit[first + i / each].path,
+						  .name = properties[i % each]};
+	is_complete = rf_bus_get_lists(bus, q, count);
+	for (size_t i = 0; i < count; i++) {
+		char **unused = q[i].list;
 
-		for (char **name = names; name && *name; name++)
-			o.has_failed |= !add_bound_unit(l, *name);
-		rf_bus_free_list(names);
+		if (i % each) {
+			for (char **name = q[i].list; name && *name; name++)
+				is_complete &= add_bound_unit(l, *name);
+		} else {
+			unused = l->unit[first + i / each].after;
+			l->unit[first + i / each].after = q[i].list;
+		}
+		rf_bus_free_list(unused);
 	}
-	if (l->unit[index].kind != RF_UNIT_OTHER && !l->unit[index].after)
-		l->unit[index].after = rf_bus_get_list(&o, "Unit.After");
-	return !o.has_failed;
+	free(q);
+	return is_complete;
 }
 
 struct mount_user_search {
@@ -202,8 +221,10 @@ bool rf_unit_list_load(struct rf_unit_list *l, sd_bus *bus, const char *volume)
 	globfree(&files);
 	snprintf(target, sizeof(target), "ringfence-leader@%.231s.target", volume);
 	is_complete = add_bound_unit(l, target) && !search.has_failed;
-	for (unsigned i = 0; is_complete && i < l->count; i++)
-		is_complete = add_dependent_units(l, bus, i);
+	for (unsigned first = 0, end; is_complete && first < l->count; first = end) {
+		end = MIN(l->count, first + BATCH_UNITS);
+		is_complete = add_dependent_units(l, bus, first, end);
+	}
 	return is_complete;
 }
 
