@@ -199,7 +199,7 @@ removal() {
 	run "$HOST" 105 'any host' setup --remove data
 }
 
-lab_needs mkfs.xfs ndptool
+lab_needs mkfs.xfs
 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --in-flight 5s --slot-timeout 5s
 prepare_host 1
 prepare_host 2
