@@ -235,7 +235,7 @@ static bool is_attached(const struct old_service *old)
 
 /*
  * A service that was stopped on the leader stays stopped until the next leadership, as before.
- * Once it is detached, a stop on purpose cannot be told from a leadership that has just begun.
+ * Once it is detached, a stop on purpose looks like a leadership that has just begun.
  */
 static int detach_service(struct conversion *c, const struct old_service *old)
 {
