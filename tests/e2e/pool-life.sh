@@ -90,7 +90,7 @@ expect_cluster "device = $data area = $quorum"
 echo "The quorum area moves, and its old disk is unmapped."
 new_lun 3614 24 a b
 expect_exit 64 on a ringfence change --disks "$LUN" --yes
-expect_output "Give the name of a volume or pool"
+expect_output "--disks applies to one quorum area.*Select one"
 expect_exit 0 on a ringfence change vms --disks "$LUN" --nodes 3 --yes
 for host in a b; do on $host rm "$quorum"; done
 expect_cluster "device = $data area = $LUN"
