@@ -86,7 +86,7 @@ reports 1 false relay b "${SERVICE[@]}" --mount-options noatime
 reports 2 false relay b "${SERVICE[@]}" --restart --mount-options noatme
 reports 107 false relay b "${SERVICE[@]}" --restart --mkfs xfs
 reports 107 false relay b "${SERVICE[@]}" --restart --address 10.99.0.1/24
-reports 107 false relay b setup service data --unit app --restart
+reports 107 false relay b setup service data --mount '' --restart
 reports 0 false relay b "${SERVICE[@]}" --restart
 expect "the service was restarted" [ "$(on a systemctl show -p InvocationID app)" = "$started" ]
 SERVICE+=(--restart --address 10.99.0.21/24 --mount-options 'nodev,nofail,commit=7')
@@ -167,7 +167,7 @@ reports 107 false directly c keygen /tmp/key
 expect_exit 0 on c systemctl stop ringfenced
 reports 69 false directly a retire c --yes
 converges relay a retire c --yes
-reports 0 true relay a setup service data --address 10.99.0.21/24 --restart --force
+reports 0 true relay a setup service data --mount '' --unit '' --restart --force
 expect_exit 1 on b findmnt /srv/data
 reports 0 true relay a "${SERVICE[@]}"
 must 60 "the application runs again" runs_app b

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# limit: 400
+# limit: 900
 #
 # Makes each mistake of sabotage-list.sh on the standby of a cluster whose fence enforces. The status
 # must withdraw "Protected" exactly for the harmful ones, and must name the cause. Then tests the
@@ -61,7 +61,7 @@ for n in $OTHER $HOST; do
 	on "$n" sh -c 'cd /lib/systemd/system; printf "[Service]\nType=oneshot\nExecStart=false\n" >job.service
 		printf "[Timer]\nOnActiveSec=1\nAccuracySec=1\n" >job.timer'
 	expect_exit 0 on "$n" ringfence setup service data --mkfs ext4 --mount /srv/data --address 192.0.2.20/24 \
-		--unit app --unit job.timer
+		--unit app --unit job.timer --set restarts=0
 done
 await_protection
 
@@ -164,16 +164,19 @@ await_status "$OTHER" "runs on machine$HOST\. NOT protected: machine$HOST would 
 on "$HOST" sh -c 'cat /dev/zero >/srv/data/fill 2>/dev/null'
 await_status "$OTHER" "NOT protected: machine$HOST has a full filesystem"
 on "$HOST" systemctl kill app
-await_status "$HOST" '/srv/data is full'
+await_status "$HOST" 'A filesystem of the service is full'
 await_status "$HOST" 'service data: failed'
 ! grep 'not handed over' "$LAB/status" || lab_fail "a full filesystem calls for a handover"
 
 say "a mount that hides the volume is a fault"
-expect_exit 0 on "$HOST" sh -ec 'rm /srv/data/fill; systemctl restart ringfence-data.target; mount --bind /opt /srv/data'
+on_leader 'rm /srv/data/fill; sync -f /srv/data; ringfence start data; ringfence maintenance on --for 1h --reason test'
+await_status "$HOST" 'maintenance mode disables failover'
+on_leader 'mount --bind /opt /srv/data'
 await_status "$HOST" '/srv/data is hidden by another mount'
 
 say "a unit without a main process is judged by the processes that it has started"
-expect_exit 0 on "$HOST" sh -ec 'umount /srv/data; cd /lib/systemd/system
+on_leader 'umount /srv/data; ringfence maintenance off; ringfence restart data'
+expect_exit 0 on "$HOST" sh -ec 'cd /lib/systemd/system
 	printf "Type=oneshot\n[Unit]\nWants=worker.service\n" >>app.service
 	printf "[Unit]\nPartOf=app.service\n[Service]\nExecStart=sleep infinity\n" >worker.service
 	systemctl daemon-reload; systemctl restart app'
@@ -186,7 +189,8 @@ await_status "$HOST" 'app.service is not running'
 say "an umbrella unit is judged by its members"
 expect_exit 0 on "$HOST" sh -ec 'sed -i s,=/opt/app/run,=true, /lib/systemd/system/app.service
 	systemctl daemon-reload; systemctl restart app'
-await_status "$HOST" 'pulls in worker.service, which does not wait for the volume'
+must 45 "the member gets a guard" on "$HOST" sh -c 'systemctl cat worker | grep ConditionPathExists=/run/ringfence-services'
+on_leader 'ringfence restart data'
 on "$HOST" systemctl kill --signal KILL worker
 await_status "$OTHER" '^data is DOWN'
 await_status "$HOST" 'worker.service is not running'
