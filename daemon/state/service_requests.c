@@ -68,8 +68,12 @@ static uint32_t record_service_request(struct daemon *d, uint32_t volume, uint32
 	rf_utf8_make_printable(strcpy(e.text, q->reason));
 	rc = rf_service_records_add_request(d, volume, &e,
 					    !*e.service || !strcmp(e.service, name));
-	if (rc == -EALREADY)
-		return answer(text, RF_EXIT_YES, "0");
+	if (rc == -EALREADY) {
+		struct rf_wanted_state wanted;
+
+		rf_service_records_get(d, volume, e.service, &wanted);
+		return answer(text, RF_EXIT_YES, "%" PRIu64 " unchanged", wanted.serial);
+	}
 	if (rc == -EPERM)
 		return answer(text, RF_EXIT_NO,
 			      "%s was stopped on purpose, so it is not restarted. `ringfence "

@@ -172,9 +172,9 @@ enum rf_ctl_verb {
 	 * Asks the owner of request.epoch, which may be another host, to record the
 	 * rf_service_request (annex.h) with which the packet continues. The daemon replies at
 	 * once, and the client repeats the request as for MOVE. RF_EXIT_YES means that every
-	 * later leader will find the record, and its text is the request's serial, or 0 if the
-	 * request changes nothing. RF_EXIT_LEASE_LOST means that the epoch has no active
-	 * leader.
+	 * later leader will find the record, and its text is the request's serial. If the
+	 * request changes nothing, the text is the current serial, followed by " unchanged".
+	 * RF_EXIT_LEASE_LOST means that the epoch has no active leader.
 	 */
 	RF_CTL_SERVICE = 33,
 	RF_CTL_VERB_LAST = 33,

@@ -49,6 +49,7 @@ static const struct opt start_opts[] = {SHARED_OPTS};
 struct ordered_service {
 	char name[RF_NAME_BYTES];
 	uint64_t serial, epoch;   /* The request, and the epoch that has recorded it. */
+	bool has_changed;         /* The service was not in that state already. */
 	char host[RF_HOST_BYTES]; /* The host that has reached the state, or "". */
 	long long reported_ms;    /* When it was last reported, or the volume had no leader. */
 };
@@ -146,9 +147,10 @@ static int record_service_order(struct service_order *o)
 						    &receipt);
 		i->serial = receipt.serial;
 		i->epoch = receipt.epoch;
-		out_note_change(receipt.serial);
+		i->has_changed = receipt.has_changed;
+		out_note_change(receipt.has_changed);
 	}
-	out_note_change(receipt.serial);
+	out_note_change(receipt.has_changed);
 	return rc;
 }
 
@@ -187,7 +189,7 @@ static int judge_ordered_service(const struct service_order *o, struct ordered_s
 		snprintf(wanted->host, sizeof(wanted->host), "%s", row->host);
 		return 0;
 	}
-	if (wanted->serial && row->serial > wanted->serial && row->wanted &&
+	if (row->serial > wanted->serial && row->wanted &&
 	    stops == (row->wanted == RF_WANTED_RUNNING))
 		return fail(RF_EXIT_NO,
 			    "Another command has %s %s meanwhile. Run `ringfence history` to "
@@ -237,7 +239,8 @@ static void print_ordered_service(const struct service_order *o,
 		       "until you run `ringfence start %s`.\n",
 		       s->name, unmounts ? "unmounted" : "mounted", s->host, s->name);
 	else
-		printf("%s %s on %s.\n", s->name, s->serial ? "runs" : "already runs", s->host);
+		printf("%s %s on %s.\n", s->name, s->has_changed ? "runs" : "already runs",
+		       s->host);
 }
 
 static void print_service_order(const struct service_order *o, long long took_ms)

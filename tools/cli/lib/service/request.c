@@ -139,6 +139,7 @@ int service_request_record(const char *volume, const char *service,
 	if (code)
 		return fail(code, "%s", text);
 	receipt->serial = strtoull(text, NULL, 10);
+	receipt->has_changed = !strstr(text, " unchanged");
 	return 0;
 }
 

@@ -11,8 +11,9 @@
 int service_request_check_reason(const char *reason);
 
 struct service_receipt {
-	uint64_t epoch;  /* The epoch whose leader has recorded the request. */
-	uint64_t serial; /* See struct rf_service_orders; 0 = the request changes nothing. */
+	uint64_t epoch;
+	uint64_t serial; /* Without a change, this is that of the last request, or 0. */
+	bool has_changed;
 };
 
 /*
