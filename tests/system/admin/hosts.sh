@@ -127,7 +127,7 @@ host_on() {
 host_wipe() {
 	local root
 	root=$(host_root "$1")
-	find "$root/etc/ringfence" "$root/var/lib/ringfence" -type f ! -name 40-storage ! -name 50-systemd -delete
+	find "$root/etc/ringfence" "$root/var/lib/ringfence" -type f ! -name 50-systemd -delete
 	find "$root/etc/systemd/system" -name 'ringfence*' -prune -exec rm -r {} +
 }
 
