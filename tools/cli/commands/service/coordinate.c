@@ -304,8 +304,7 @@ static int fetch_volume(const struct setup *s, const struct host *leader)
 			rc = fail(RF_EXIT_NO,
 				  "--copy needs this host to lead %s, and a move interrupts "
 				  "service %s. Run `ringfence move %s --to %s` first. No host "
-				  "was "
-				  "changed.",
+				  "was changed.",
 				  volume, e->service.name, volume, node);
 	rf_service_list_free(&all);
 	if (rc)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Drafts the service file from the options and the installed file, and compares the two. */
 #include <errno.h>
+#include <grp.h>
+#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -72,6 +74,19 @@ int setup_set_key(struct setup *s, const char *key, const char *value)
 	return rf_service_set(&s->wanted, key, value, error)
 		       ? fail(RF_EXIT_BAD_VALUE, "%s", error)
 		       : 0;
+}
+
+void setup_add_id(struct rf_service *service, bool is_group, const char *name)
+{
+	const struct passwd *user = is_group ? NULL : getpwnam(name);
+	const struct group *group = is_group ? getgrnam(name) : NULL;
+	const unsigned id = user ? user->pw_uid : group ? group->gr_gid : 0;
+	char text[128], ignored[RF_SERVICE_ERROR_BYTES];
+
+	snprintf(text, sizeof(text), "%s:%s:%u", is_group ? "group" : "user", name, id);
+	/* The list takes no duplicate, and a sample of the owners is sufficient. */
+	if (id)
+		rf_service_set(service, "id", text, ignored);
 }
 
 /* Returns true if the options clear the key, so that the keys that need it must go too. */

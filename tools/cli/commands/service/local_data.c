@@ -32,19 +32,6 @@ static int run_data_script(const char *const *argv, struct host_output *output)
 	return service_relay_failure(hosts_local(), status, "read the local data");
 }
 
-void setup_add_id(struct rf_service *service, bool is_group, const char *name)
-{
-	const struct passwd *user = is_group ? NULL : getpwnam(name);
-	const struct group *group = is_group ? getgrnam(name) : NULL;
-	const unsigned id = user ? user->pw_uid : group ? group->gr_gid : 0;
-	char text[128], ignored[RF_SERVICE_ERROR_BYTES];
-
-	snprintf(text, sizeof(text), "%s:%s:%u", is_group ? "group" : "user", name, id);
-	/* The list takes no duplicate, and a sample of the owners is sufficient. */
-	if (id)
-		rf_service_set(service, "id", text, ignored);
-}
-
 /* Returns true if the data of the service will be the files in the directories of this host. */
 static bool has_service_data(const struct setup *s)
 {

@@ -109,11 +109,9 @@ int setup_add_gateways(struct setup *s)
 		if (find_interface(w, &w->address[i], &g, error) &&
 		    !has_gateway_on(w, g.interface))
 			note("Warning: %s has no default gateway that replies for %s. A lost "
-			     "link "
-			     "causes a failover, but a network failure beyond the switch port "
-			     "does not. Add --gateway with the address of a router or switch "
-			     "in "
-			     "that network.",
+			     "link causes a failover, but a network failure beyond the switch "
+			     "port does not. Add --gateway with the address of a router or "
+			     "switch in that network.",
 			     g.interface, w->address[i].text);
 	return rc;
 }

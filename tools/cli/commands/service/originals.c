@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemon/service/copy_marker.h"
 #include "daemon/service/text_file.h"
 #include "originals.h"
 
@@ -105,21 +106,17 @@ int originals_mark_current(const struct setup *s)
 
 bool originals_are_marked(const struct setup *s)
 {
-	char path[PATH_MAX];
 	const char *directory;
 
 	for (unsigned i = 0; (directory = rf_service_directory(&s->installed, i)); i++)
-		if (!access(format_marker_path(directory, path), F_OK))
+		if (rf_copy_get_state(directory) != RF_COPY_NONE)
 			return true;
 	return false;
 }
 
 bool originals_await_copy(const char *directory)
 {
-	char path[PATH_MAX];
-	struct stat st;
-
-	return !stat(format_marker_path(directory, path), &st) && st.st_size;
+	return rf_copy_get_state(directory) == RF_COPY_PENDING;
 }
 
 bool originals_await_any_copy(const struct setup *s)

@@ -57,6 +57,8 @@ int setup_load_installed(struct setup *s);
 int setup_begin_draft(struct setup *s, struct json_object *options);
 /* Sets a key of s->wanted, or appends to a list. */
 int setup_set_key(struct setup *s, const char *key, const char *value);
+/* Adds a user or group with its ID on this host, unless it is root or unknown. */
+void setup_add_id(struct rf_service *service, bool is_group, const char *name);
 /* Validates s->wanted, and sets s->text. */
 int setup_end_draft(struct setup *s);
 /* Prints each key that differs between the installed and the wanted service. */
@@ -111,8 +113,6 @@ int setup_probe_addresses(const struct setup *s);
 
 /* ---- local_data.c ---- */
 
-/* Adds a user or group with its ID on this host, unless it is root or unknown. */
-void setup_add_id(struct rf_service *service, bool is_group, const char *name);
 /* Adds the size and the owners of the files in the mount points to a survey. */
 int setup_survey_data(struct setup *s, struct json_object *survey);
 /* Checks the mount points and the files in them. */

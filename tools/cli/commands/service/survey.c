@@ -20,8 +20,7 @@ static int merge_units(struct setup *s, const struct host *host, struct json_obj
 			continue;
 		if (s->is_verbatim) {
 			note("Warning: On %s, %s depends on the service or is a part of it, "
-			     "but "
-			     "does not move. Add it to the key %s.",
+			     "but does not move. Add it to the key %s.",
 			     host->name, unit, strstr(unit, ".timer") ? "job" : "unit");
 			continue;
 		}

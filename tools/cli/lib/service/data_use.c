@@ -98,13 +98,11 @@ int service_check_data_directories(const struct rf_service *s, bool *is_known)
 		else
 			outside = path;
 	if (!rc && outside)
-		rc = fail(
-			*is_known ? RF_EXIT_CANNOT_TELL : RF_EXIT_UNSAFE,
-			"Service %s keeps data in %s, which is not on volume %s, so each host "
-			"would serve its own data. Put that directory on the volume with "
-			"--mount "
-			"or --bind, or correct the configuration of the server.",
-			s->name, outside, s->volume);
+		rc = fail(*is_known ? RF_EXIT_CANNOT_TELL : RF_EXIT_UNSAFE,
+			  "Service %s keeps data in %s, which is not on volume %s, so each "
+			  "host would serve its own data. Put that directory on the volume "
+			  "with --mount or --bind, or correct the configuration of the server.",
+			  s->name, outside, s->volume);
 	json_object_put(list);
 	return rc;
 }
