@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "definition_keys.h"
+#include "definition_line.h"
 
 #define HOUR_MS 3600000u
 

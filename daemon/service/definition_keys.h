@@ -45,12 +45,6 @@ void service_key_format(const struct service_key *k, const struct rf_service *s,
 bool service_key_next_entry(const struct service_key *k, const char **list,
 			    char entry[SERVICE_VALUE_BYTES]);
 
-/*
- * Returns the quote character with which a line preserves `value`, "" if none is needed, or
- * NULL if no line can hold the value.
- */
-const char *service_value_find_quote(const char *value);
-
 /* Is rf_service_validate(), and also names the key that has the error. */
 int service_validate(struct rf_service *s, const char **key, char *error);
 

@@ -9,90 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "definition_keys.h"
-
-#define LINE_BYTES (SERVICE_VALUE_BYTES + 256u)
-#define BLANKS " \t"
-
-struct line {
-	const char *raw;          /* Points to the line in the file. */
-	size_t bytes, body_bytes; /* Count its bytes with and without the line ending. */
-	enum { LINE_EMPTY, LINE_SECTION, LINE_SETTING, LINE_INVALID, LINE_TOO_LONG } kind;
-	char *key, *value; /* A section has only the value, which follows the bracket. */
-	bool is_quoted;
-	char buffer[LINE_BYTES], semicolon_comment[RF_CONFIG_VALUE_BYTES];
-};
-
-static char *trim(char *text)
-{
-	size_t n = strlen(text += strspn(text, BLANKS));
-
-	while (n && strchr(BLANKS, text[n - 1]))
-		text[--n] = 0;
-	return text;
-}
-
-static void split_line(struct line *l)
-{
-	char *text;
-	size_t n;
-
-	rf_normalize_line(l->buffer, l->semicolon_comment);
-	rf_normalize_unescape(l->buffer);
-	text = trim(l->buffer);
-	n = strcspn(text, "=:");
-	if (!*text || *text == '#' || *text == ';') {
-		l->kind = LINE_EMPTY;
-	} else if (*text == '[') {
-		l->kind = LINE_SECTION;
-		l->value = text + 1;
-	} else if (text[n] && n) {
-		l->kind = LINE_SETTING;
-		text[n] = 0;
-		l->key = trim(text);
-		l->value = trim(text + n + 1);
-		n = strlen(l->value);
-		rf_normalize_unquote(l->value);
-		l->is_quoted = strlen(l->value) < n;
-	} else {
-		l->kind = LINE_INVALID;
-	}
-}
-
-/* Reads the line at `*text` and advances that pointer. Returns false at `end`. */
-static bool read_line(struct line *l, const char **text, const char *end)
-{
-	const char *newline = memchr(*text, '\n', (size_t)(end - *text));
-
-	l->raw = *text;
-	*text = newline ? newline + 1 : end;
-	l->bytes = (size_t)(*text - l->raw);
-	l->body_bytes = l->bytes;
-	while (l->body_bytes && strchr("\r\n", l->raw[l->body_bytes - 1]))
-		l->body_bytes--;
-	snprintf(l->buffer, sizeof(l->buffer), "%.*s", (int)l->body_bytes, l->raw);
-	split_line(l);
-	if (l->body_bytes >= sizeof(l->buffer) && l->kind != LINE_EMPTY)
-		l->kind = LINE_TOO_LONG;
-	return l->bytes;
-}
-
-const char *service_value_find_quote(const char *value)
-{
-	static const char *const quotes[] = {"", "\"", "'"};
-	struct line l;
-
-	if (strpbrk(value, "\r\n"))
-		return NULL;
-	for (size_t i = 0; i < sizeof(quotes) / sizeof(*quotes); i++) {
-		snprintf(l.buffer, sizeof(l.buffer), "key = %s%s%s", quotes[i], value,
-			 quotes[i]);
-		split_line(&l);
-		if (l.kind == LINE_SETTING && !strcmp(l.value, value))
-			return quotes[i];
-	}
-	return NULL;
-}
+#include "definition_line.h"
 
 struct parser {
 	struct rf_service *service;
@@ -111,11 +28,11 @@ static int parse_section(struct parser *p, char *header)
 		return rf_syntax_error(p->error, "The setting after the section header is not "
 						 "used. Move it to a line of its own.");
 	*end = 0;
-	header = trim(header);
+	header = service_line_trim(header);
 	name = header + strcspn(header, BLANKS);
 	if (*name)
 		*name++ = 0;
-	name = trim(name);
+	name = service_line_trim(name);
 	rf_normalize_unquote(name);
 	if (strcasecmp(header, "service") || !*name)
 		return rf_syntax_error(p->error, "Invalid section [%s]. Write [service NAME].",
@@ -132,7 +49,7 @@ static bool continues_list(const struct service_key *k, const char *comment)
 {
 	struct rf_service scratch = {0};
 	char error[RF_SERVICE_ERROR_BYTES];
-	const char *entries = trim(strndupa(comment, strcspn(comment, ";#")));
+	const char *entries = service_line_trim(strndupa(comment, strcspn(comment, ";#")));
 	const bool accepts_words =
 		k->type == &service_type_name || k->type == &service_type_unit ||
 		k->type == &service_type_job || k->type == &service_type_interface;
@@ -142,7 +59,7 @@ static bool continues_list(const struct service_key *k, const char *comment)
 	return !rf_service_set(&scratch, k->name, entries, error);
 }
 
-static int parse_setting(struct parser *p, const struct line *l)
+static int parse_setting(struct parser *p, const struct service_line *l)
 {
 	const struct service_key *k = service_key_find(l->key, p->error);
 	unsigned *earlier;
@@ -174,7 +91,7 @@ static int parse_setting(struct parser *p, const struct line *l)
 	return rf_service_set(p->service, k->name, l->value, p->error);
 }
 
-static int parse_line(struct parser *p, const struct line *l)
+static int parse_line(struct parser *p, const struct service_line *l)
 {
 	if (memchr(l->raw, 0, l->bytes))
 		return rf_syntax_error(
@@ -202,14 +119,14 @@ static int parse_line(struct parser *p, const struct line *l)
 static int parse_text(struct parser *p, const char *text, size_t bytes)
 {
 	const char *end = text + bytes, *why = rf_normalize_check_encoding(text, bytes), *key;
-	struct line l;
+	struct service_line l;
 
 	if (bytes > RF_SERVICE_FILE_BYTES)
 		return rf_syntax_error(p->error, "The file is larger than %u bytes.",
 				       RF_SERVICE_FILE_BYTES);
 	if (why)
 		return rf_syntax_error(p->error, "%s", why);
-	for (; read_line(&l, &text, end); p->line++)
+	for (; service_line_read(&l, &text, end); p->line++)
 		if (parse_line(p, &l))
 			return -EINVAL;
 	p->line = p->section_line ?: 1;
@@ -254,7 +171,8 @@ static int parse_assignment(struct edit *e, const char *assignment, char *error)
 			"Invalid setting \"%s\". Use KEY=VALUE, KEY+=VALUE or KEY-=VALUE.",
 			assignment);
 	e->mode = strchr("+-", assignment[n - 1]) ? assignment[n - 1] : '=';
-	e->key = service_key_find(trim(strndupa(assignment, n - (e->mode != '='))), error);
+	e->key = service_key_find(service_line_trim(strndupa(assignment, n - (e->mode != '='))),
+				  error);
 	if (!e->key)
 		return -EINVAL;
 	if (e->mode != '=' && !e->key->capacity)
@@ -266,7 +184,7 @@ static int parse_assignment(struct edit *e, const char *assignment, char *error)
 		return 0;
 	if (rf_service_set(&e->given, e->key->name, assignment, error))
 		return -EINVAL;
-	if (!service_value_find_quote(trim(e->value)))
+	if (!service_value_find_quote(service_line_trim(e->value)))
 		return rf_syntax_error(error, "The value of %s cannot be stored in one line.",
 				       e->key->name);
 	return 0;
@@ -304,15 +222,15 @@ static bool match_entry(struct edit *e, const char *entry)
 }
 
 /* Returns the offset of a trailing comment and the blanks before it, or the line's length. */
-static size_t find_comment(const struct line *l)
+static size_t find_comment(const struct service_line *l)
 {
-	struct line head;
+	struct service_line head;
 
 	for (size_t n = 1; n < l->body_bytes; n++) {
 		if (!strchr("#;", l->raw[n]) || !strchr(BLANKS, l->raw[n - 1]))
 			continue;
 		snprintf(head.buffer, sizeof(head.buffer), "%.*s", (int)n, l->raw);
-		split_line(&head);
+		service_line_split(&head);
 		if (head.kind != LINE_SETTING || strcmp(head.value, l->value))
 			continue;
 		while (strchr(BLANKS, l->raw[n - 1]))
@@ -323,7 +241,7 @@ static size_t find_comment(const struct line *l)
 }
 
 /* Writes a setting with the indentation and comment of `old`. "" leaves only that comment. */
-static void write_setting(struct edit *e, const struct line *old, const char *value)
+static void write_setting(struct edit *e, const struct service_line *old, const char *value)
 {
 	const char *quote = service_value_find_quote(value) ?: "", *comment = "";
 
@@ -341,12 +259,12 @@ static void write_setting(struct edit *e, const struct line *old, const char *va
 		e->newline);
 }
 
-static void copy_line(struct edit *e, const struct line *l)
+static void copy_line(struct edit *e, const struct service_line *l)
 {
 	fprintf(e->out, "%.*s%s", (int)l->body_bytes, l->raw, e->newline);
 }
 
-static void edit_list_line(struct edit *e, const struct line *l)
+static void edit_list_line(struct edit *e, const struct service_line *l)
 {
 	char entry[SERVICE_VALUE_BYTES], others[2 * LINE_BYTES] = "";
 	bool has_match = false;
@@ -376,7 +294,7 @@ static void write_additions(struct edit *e)
 	}
 }
 
-static bool has_key(const struct line *l, const struct service_key *k)
+static bool has_key(const struct service_line *l, const struct service_key *k)
 {
 	return l->kind == LINE_SETTING && !strcasecmp(l->key, k->name);
 }
@@ -385,9 +303,10 @@ static void find_first_mount(struct edit *e, const char *text)
 {
 	char ignored[RF_SERVICE_ERROR_BYTES];
 	struct rf_service scratch = {0};
-	struct line l;
+	struct service_line l;
 
-	for (const char *end = strchr(text, 0); !scratch.mounts && read_line(&l, &text, end);)
+	for (const char *end = strchr(text, 0);
+	     !scratch.mounts && service_line_read(&l, &text, end);)
 		if (has_key(&l, service_key_find("mount", ignored)))
 			rf_service_set(&scratch, l.key, l.value, ignored);
 	strcpy(e->first_mount, scratch.mount->path);
@@ -396,12 +315,12 @@ static void find_first_mount(struct edit *e, const char *text)
 static void edit_lines(struct edit *e, const char *text)
 {
 	const char *end = strchr(text, 0), *last = NULL;
-	struct line l;
+	struct service_line l;
 
-	for (const char *at = text; read_line(&l, &at, end);)
+	for (const char *at = text; service_line_read(&l, &at, end);)
 		if (has_key(&l, e->key))
 			last = l.raw;
-	while (read_line(&l, &text, end)) {
+	while (service_line_read(&l, &text, end)) {
 		if (!has_key(&l, e->key)) {
 			copy_line(e, &l);
 		} else if (e->mode == '=') {

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "definition_keys.h"
+#include "definition_line.h"
 
 /* LVM allows these characters besides letters and digits. See VALID NAMES in lvm(8). */
 #define LVM_PUNCTUATION "+_.-"
