@@ -19,9 +19,8 @@
 #define UNIT_PUNCTUATION ":_.-@\\"
 #define UNIT_NAME_MAX 240u
 
-#define invalid(k, text, advice, ...)                                   \
-	rf_syntax_error(error, "Invalid %s \"%s\". " advice, (k)->name, \
-			text __VA_OPT__(, ) __VA_ARGS__)
+#define invalid(k, text, advice, ...) \
+	rf_syntax_error(error, "Invalid %s \"%s\". " advice, (k)->name, text, ##__VA_ARGS__)
 
 static int check_word(const char *what, const char *word, const char *punctuation,
 		      size_t max_length, char *error)

@@ -16,8 +16,7 @@
 #include "tasks/task.h"
 
 /* Writes a line to the journal. `level` is a prefix of sd-daemon(3), such as SD_INFO. */
-#define journal(level, format, ...) \
-	fprintf(stderr, level format "\n" __VA_OPT__(, ) __VA_ARGS__)
+#define journal(level, format, ...) fprintf(stderr, level format "\n", ##__VA_ARGS__)
 
 /* A child process that runs one task at a time. See worker.h. */
 struct worker {
