@@ -12,17 +12,10 @@
 
 #define SELINUX_MODE "/sys/fs/selinux/enforce"
 
-bool step_is_below(const char *path, const char *directory)
-{
-	const size_t n = strlen(directory);
-
-	return !strncmp(path, directory, n) && (!path[n] || path[n] == '/');
-}
-
 bool step_is_local_directory(const struct rf_service *s, const char *path)
 {
 	for (unsigned i = 0; i < s->mounts; i++)
-		if (strcmp(path, s->mount[i].path) && step_is_below(path, s->mount[i].path))
+		if (strcmp(path, s->mount[i].path) && rf_path_is_within(path, s->mount[i].path))
 			return false;
 	return true;
 }

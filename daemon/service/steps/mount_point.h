@@ -5,8 +5,6 @@
 
 #include "support.h"
 
-/* Returns true if `path` is `directory` or is below it. */
-bool step_is_below(const char *path, const char *directory);
 /* Returns true unless one of the service's own filesystems provides the directory. */
 bool step_is_local_directory(const struct rf_service *s, const char *path);
 /* Fails unless the directory exists or could be created, and has the right SELinux label. */

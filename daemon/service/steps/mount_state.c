@@ -38,8 +38,8 @@ const struct rf_mount_record *step_find_parent_mount(const struct rf_mount_recor
 	const struct rf_mount_record *best = NULL;
 
 	for (const struct rf_mount_record *m = r->mount; m < r->mount + r->count; m++)
-		if (step_is_below(path, m->path) &&
-		    (!best || step_is_below(m->path, best->path)))
+		if (rf_path_is_within(path, m->path) &&
+		    (!best || rf_path_is_within(m->path, best->path)))
 			best = m;
 	return best;
 }

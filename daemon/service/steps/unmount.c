@@ -46,7 +46,7 @@ static bool has_file_below(pid_t pid, const char *path)
 		const ssize_t n = readlink(links.gl_pathv[i], target, sizeof(target) - 1);
 
 		target[n > 0 ? n : 0] = 0;
-		is_found = step_is_below(target, path);
+		is_found = rf_path_is_within(target, path);
 	}
 	globfree(&links);
 	return is_found;
