@@ -89,6 +89,7 @@ static int add_names(struct rf_service_list *list, const char *directory, char *
 {
 	char path[PATH_MAX], ignored[RF_SERVICE_ERROR_BYTES];
 	struct dirent **names = NULL;
+	/* cppcheck-suppress nullPointer ; the C library allows a NULL comparison. */
 	int n = scandir(rf_service_path(path, "%s", directory), &names, NULL, NULL);
 
 	if (n < 0 && errno != ENOENT)

@@ -308,6 +308,7 @@ static int on_client_input(sd_event_source *source, int fd, uint32_t events, voi
 
 static int on_connection(sd_event_source *source, int listener, uint32_t events, void *unused)
 {
+	/* cppcheck-suppress nullPointer ; accept(2) allows a NULL address. */
 	const int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 	struct client *c;
 

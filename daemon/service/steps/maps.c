@@ -4,6 +4,7 @@
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -14,6 +15,7 @@
 #include "daemon/lib/sys/program.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "maps.h"
+#include "ringfence/limits.h"
 
 #define CLOSE_MS 5000
 #define MAP_COMMAND(...) STEP_ARGV("ringfence", "--sys", "map", __VA_ARGS__)
@@ -117,16 +119,17 @@ enum rf_step_result step_maps_close(const char *volume, char text[RF_STEP_TEXT_B
 	const long long until_ms = rf_boot_ms() + CLOSE_MS;
 	glob_t records = {0};
 	bool has_failed;
-	pid_t *pid;
+	pid_t pid[RF_DEVICES_MAX];
+	size_t count;
 
 	/* `ringfence grow` checks this marker, so that it never restores a closed map. */
 	mknod(step_volume_record(volume, "cut"), S_IFREG | 0644, 0);
 	has_failed =
 		glob(step_volume_record(volume, "*.map"), 0, NULL, &records) == GLOB_NOSPACE;
-	pid = alloca((records.gl_pathc + 1) * sizeof(*pid));
-	for (size_t i = 0; i < records.gl_pathc; i++)
+	count = MIN(records.gl_pathc, RF_DEVICES_MAX);
+	for (size_t i = 0; i < count; i++)
 		pid[i] = start_closing_map(volume, records.gl_pathv[i]);
-	for (size_t i = 0; i < records.gl_pathc; i++) {
+	for (size_t i = 0; i < count; i++) {
 		const long long left_ms = until_ms - rf_boot_ms();
 
 		has_failed |=

@@ -186,7 +186,7 @@ static bool run_mount_probe(mount_probe_fn *run, const struct rf_service *s,
 	pid = rf_fork(&(struct rf_child){.fds = RF_FDS(result[1]), .closes_other_fds = true});
 	if (!pid) {
 		run(s, r, text);
-		_exit(write(0, text, strlen(text) + 1) < 0);
+		_exit(write(0, text, strlen(text) + 1) < 0 ? EXIT_FAILURE : EXIT_SUCCESS);
 	}
 	close(result[1]);
 	if (poll(&(struct pollfd){.fd = result[0], .events = POLLIN}, 1,

@@ -78,8 +78,9 @@ static int await_child(pid_t pid)
 /* Stores the last words in a file with single spaces between them, and closes the file. */
 static void take_output(int fd, char *text, size_t bytes)
 {
-	const off_t size = lseek(fd, 0, SEEK_END), room = (off_t)bytes - 1;
-	const ssize_t length = pread(fd, text, (size_t)room, size > room ? size - room : 0);
+	const off_t size = fd < 0 ? 0 : lseek(fd, 0, SEEK_END), room = (off_t)bytes - 1;
+	const ssize_t length =
+		fd < 0 ? 0 : pread(fd, text, (size_t)room, size > room ? size - room : 0);
 	size_t used = 0;
 
 	for (ssize_t i = 0; i < length; i++)
@@ -153,6 +154,17 @@ bool step_can_load_module(const char *name)
 	return last && last != verbs[0];
 }
 
+/* The service would lose its storage or its addresses with this process. */
+static void exempt_from_oom_killer(void)
+{
+	const int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	(void)!write(fd, "-1000", 5);
+	close(fd);
+}
+
 /* Forks a child that has no tie to the caller's session, working directory or descriptors. */
 static pid_t fork_detached(int inherited_fd)
 {
@@ -172,9 +184,8 @@ static pid_t fork_detached(int inherited_fd)
 	reset_child_state();
 	setsid();
 	(void)!chdir("/");
-	/* The service would lose its storage or its addresses with this process. */
-	(void)!write(open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC), "-1000", 5);
-	close_range(RF_CHILD_FD + 1, ~0u, 0);
+	exempt_from_oom_killer();
+	/* cppcheck-suppress resourceLeak ; rf_fork() has closed `null` in the child. */
 	return 0;
 }
 
