@@ -70,6 +70,8 @@ E2E_TESTS := \
 	tests/e2e/service-states.sh \
 	tests/e2e/service-findings.sh \
 	tests/e2e/remedies.sh \
+	tests/e2e/remedies-paths.sh \
+	tests/e2e/lock-table-full.sh \
 	tests/e2e/unicast.sh \
 	tests/e2e/unicast-fallback.sh \
 	tests/e2e/partition-rejoin.sh \

@@ -44,4 +44,9 @@ must 8 "node 1 names it" says 1 '^vol0: Node 2 \(.*\) uses fence expiry, this ho
 expect "and lists it" lists 1 target expiry
 must 30 "node 1 logs the different fence" lab_has_logged 1 ' fence-differs .*node=2'
 expect "of node 2 its own is the weakest" says 2 '^vol0: advisory only'
+must 15 "the verdict has the remedy" says 1 'Configure the same fence on all hosts'
+lab_stop_node 2
+lab_conf 2 >"$LAB/node2.conf"
+lab_node 2
+must 30 "the same fence restores the protection" lab_status_is 1 '.volumes[0].protected'
 say "fences: equal, different, named"

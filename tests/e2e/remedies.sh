@@ -4,7 +4,7 @@
 # that the tables for people use the terms of the manual.
 . "$(dirname "$0")/../lib/lab.sh"
 
-lab_use supervisor
+lab_use supervisor restart
 lab_conf_more() {
 	printf '[hooks]\ndir = %s\n' "$LAB/hooks$1"
 }
@@ -69,6 +69,13 @@ await_protection
 lab_report "$first" db flags=0x60
 lab_await_verdict 'has no link'
 lab_report "$first" db
+await_protection
+
+rehearsal=$(pgrep -P "$(pgrep -P "${LAB_DAEMON[$first]}" -x ringfence-hooks)" -x ringfence-ready)
+LAB_PIDS+=("$rehearsal")
+lab_suspend_process "$rehearsal"
+LAB_VERDICT_S=90 lab_await_verdict 'has not completed its rehearsal of a takeover.*restart ringfenced'
+restart_daemon USR2 "$first"
 await_protection
 
 expect_exit 0 tool 1 stop db

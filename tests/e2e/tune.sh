@@ -65,4 +65,15 @@ slow() {
 }
 must 60 "repeated stalls are reported as unfit timings" slow
 must 5 "health says so" eval 'tool 1 status | grep -q timing-misfit'
+
+# The timings that the command proposes now tolerate the same stalls.
+expect_exit 0 tool 1 tune --for 1
+read -ra options < <(sed -n 's/^  ringfence change \(--heartbeat.*\) \.\.\.$/\1/p' "$LAB/out")
+expect_exit 0 rf change --yes "${options[@]}" "$LAB_AREA"
+must 30 "a leader after the change" lab_find_leader
+slow_again() {
+	lab_path_stall_for 1 600
+	wait_until 1 eval 'tool 1 status | grep -q timing-misfit'
+}
+never 12 "the proposed timings are too short" slow_again
 say "tune: devices, daemon, a proposal that can be formatted; a disk that became slow"
