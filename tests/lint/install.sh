@@ -63,7 +63,7 @@ expected() {
 	echo "644 etc/sos/extras.d/ringfence"
 	echo "644 etc/needrestart/conf.d/ringfence.conf"
 	echo "755 usr/libexec/ringfence/ringfence-supervisor"
-	for f in 40-storage 50-systemd; do echo "755 etc/ringfence/hooks.d/$f"; done
+	echo "755 etc/ringfence/hooks.d/50-systemd"
 	for f in tools/integration/profiles/*.conf; do echo "644 usr/share/ringfence/profiles/${f##*/}"; done
 	echo "644 usr/share/bash-completion/completions/ringfence"
 }

@@ -51,7 +51,7 @@ static bool is_linear_map(const char *map)
 	return is_linear;
 }
 
-/* Returns true if the service units have begun to cut off the volume's maps (steps/device). */
+/* Returns true if the supervisor has begun to cut off the volume's maps. */
 static bool is_volume_cut_off(const char *volume)
 {
 	char marker[PATH_MAX];
