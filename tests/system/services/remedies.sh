@@ -113,7 +113,9 @@ supervisor_silent() {
 invalid_file() {
 	expect_exit 0 on "$OTHER" sed -i '2i adress = 192.0.2.21/24' $FILE
 	await_verdict "NOT protected: machine$OTHER has an invalid file for data\. $FILE:2: .*Correct that file on machine$OTHER"
-	expect_exit 0 on "$OTHER" sed -i 2d $FILE
+	expect_exit 0 on "$OTHER" sh -c "cp $FILE ${FILE/data/new}; sed -i 2d $FILE"
+	expect "a file that was never valid is not shown" status_says "$OTHER" '^service new: not in use: .*new.conf:[12]'
+	expect_exit 0 on "$OTHER" rm "${FILE/data/new}"
 }
 
 config_test() {

@@ -7,7 +7,6 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -17,6 +16,7 @@
 #include "daemon/lib/format/last_run.h"
 #include "daemon/lib/status/fault_table.h"
 #include "daemon/lib/status/terms.h"
+#include "daemon/service/definition.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/status/status_json.h"
 #include "tools/common/tool.h"
@@ -187,6 +187,23 @@ static void print_fence_notes(const struct status_volume *v)
 		       rf_get_term("weakest", v->weakest, text, sizeof(text)));
 }
 
+/* A file that was never valid names no volume, so the daemon does not know its service. */
+static void print_unusable_services(void)
+{
+	char error[RF_SERVICE_ERROR_BYTES];
+	struct rf_service_list all = {};
+
+	if (geteuid() || strcmp(tool.socket, RF_CTL_PATH))
+		return;
+	if (rf_service_load_all(&all, 0, error))
+		puts(error);
+	for (unsigned i = 0; i < all.count; i++)
+		if (!all.entry[i].is_usable)
+			printf("service %s: not in use: %s\n", all.entry[i].service.name,
+			       all.entry[i].problem);
+	rf_service_list_free(&all);
+}
+
 /* The verdict has the state in the cluster, so this line only describes this host. */
 static void print_service_note(const struct status_service *service)
 {
@@ -243,6 +260,7 @@ static void print_status_notes(const struct control_status *s)
 		       s->damage[i].record[0] ? ": " : "", s->damage[i].text);
 	for (i = 0; i < s->services; i++)
 		print_service_note(&s->service[i]);
+	print_unusable_services();
 	for (i = 0; i < s->standbys; i++)
 		print_standby_note(&s->standby[i]);
 	print_key_notes(s);
