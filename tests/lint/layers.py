@@ -4,8 +4,8 @@
 Each row names a layer and the layers that it may use. It may also use what those use. They must be
 listed earlier, so the table has no cycles. A name is relative to the parent directory, unless it
 starts at the top of the tree. A widely shared file, or the main file of a program, has its own row.
-Every layer may use include/ringfence. Each directory of tools/cli/commands may use all of tools/cli/lib,
-and nothing of another such directory.
+Every layer may use include/ringfence. Each directory of tools/cli/commands may use all of tools/cli/lib
+and daemon/service, and nothing of another such directory.
 """
 import glob
 import os
@@ -24,7 +24,7 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/lib/area", "config"),
 
     # The services of this host, which the daemon and the command both inspect and stop
-    ("daemon/service", "lib/config lib/format"),
+    ("daemon/service", "lib/config"),
     ("daemon/service/stop", "daemon/service daemon/lib/cache"),
     ("daemon/service/checks", "daemon/service"),
     ("daemon/service/systemd", "checks stop"),
@@ -74,7 +74,7 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/common", "libringfence daemon/lib/format daemon/lib/status daemon/lib/sys"),
     ("tools/exporter", "common"),
     ("tools/packaging", "daemon/lib/config"),
-    ("tools/cli", "daemon/lib/config daemon/lib/status daemon/service/systemd common"),
+    ("tools/cli", "daemon/lib/config daemon/lib/status common"),
     # The code that commands share
     ("tools/cli/lib/disk", "tools/cli daemon/lib/area"),
     ("tools/cli/lib/run", "tools/common"),
@@ -82,10 +82,10 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/cli/lib/report", "history"),
     ("tools/cli/lib/fence", "disk"),
     ("tools/cli/lib/format", "disk daemon/lib/inflight"),
-    ("tools/cli/lib/hosts", "fence"),
+    ("tools/cli/lib/hosts", "fence daemon/service"),
     ("tools/cli/lib/checks", "hosts daemon/lib/inflight"),
-    ("tools/cli/lib/service", "hosts daemon/service/steps"),
-    ("tools/cli/lib/status", "service"),
+    ("tools/cli/lib/service", "hosts daemon/service/checks"),
+    ("tools/cli/lib/status", "tools/cli"),
     ("tools/cli/lib/cluster", "checks format service"),
 ]
 
@@ -107,6 +107,7 @@ for _layer, _others in NAMED.items():
     LAYERS[_layer] = {_layer}.union(*(LAYERS[_other] for _other in _others))
 
 _SHARED = set().union(*(uses for layer, uses in LAYERS.items() if layer.startswith("tools/cli/lib/")))
+_SHARED |= LAYERS["daemon/service/steps"] | LAYERS["daemon/service/systemd"]
 _GROUPS = glob.glob("tools/cli/commands/*", root_dir=os.path.join(os.path.dirname(__file__), "../.."))
 LAYERS.update({group: _SHARED | {group} for group in _GROUPS})
 LAYERS["tools/cli/main.c"] = _SHARED | {"tools/cli/main.c", *_GROUPS}
