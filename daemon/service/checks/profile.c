@@ -272,12 +272,10 @@ int rf_profiles_load(struct rf_profiles *set, const struct rf_service *s,
 			if (matches_any(p.match_unit, " \t\n", s->unit[u]) &&
 			    (is_package_installed(&p) || !strcmp(p.name, s->profile)) &&
 			    !has_profile_for(set, s->unit[u]))
-				/* cppcheck-suppress selfAssignment ; it misreads `?:`. */
 				rc = add_profile(set, &p, s, s->unit[u], error) ?: rc;
 	}
 	globfree(&files);
 	if (*s->profile && (*named.name || !rc))
-		/* cppcheck-suppress selfAssignment ; it misreads `?:`. */
 		rc = add_named_profile(set, &named, s, error) ?: rc;
 	return rc;
 }

@@ -44,7 +44,6 @@ static enum rf_step_result drop_former_addresses(const struct rf_service *s,
 
 	for (const struct rf_service_address *a = r->address; a < r->address + r->count; a++)
 		if (!is_address_listed(s->address, s->addresses, a))
-			/* cppcheck-suppress selfAssignment ; it misreads `?:`. */
 			rc = rf_address_drop(a) ?: rc;
 	return check_removal(rc, s->name, text);
 }
@@ -100,7 +99,6 @@ enum rf_step_result rf_addresses_start(const struct rf_service *s, uint32_t take
 	/* An address that cannot be added must not keep the others from their renewal. */
 	for (const struct rf_service_address *a = s->address; a < s->address + s->addresses;
 	     a++)
-		/* cppcheck-suppress selfAssignment ; it misreads `?:`. */
 		result = add_address(s, a, takeover_ms, until_ms, result ? later : text)
 				 ?: result;
 	return step_address_keeper_start(s, takeover_ms, result ? later : text) ?: result;

@@ -192,7 +192,6 @@ enum rf_step_result rf_groups_deactivate(const char *volume, char text[RF_STEP_T
 
 	glob(group_record(volume, "*"), GLOB_PERIOD, NULL, &records);
 	for (size_t i = 0; i < records.gl_pathc; i++)
-		/* cppcheck-suppress selfAssignment ; it misreads `?:`. */
 		result = deactivate_group(volume, records.gl_pathv[i], text) ?: result;
 	globfree(&records);
 	return result;

@@ -111,7 +111,6 @@ int rf_service_addresses_drop(const char *volume, const char *service)
 	if (rc == -ENOENT)
 		return keeper_rc;
 	for (unsigned i = 0; i < r.count; i++)
-		/* cppcheck-suppress selfAssignment ; it misreads `?:`. */
 		rc = rf_address_drop(&r.address[i]) ?: rc;
 	if (!rc && !keeper_rc)
 		unlink(rf_service_record(volume, service, "addresses"));

@@ -35,7 +35,6 @@ static int update_units(struct rf_manager *m, struct rf_service_list *list, char
 		rc = rf_guards_update(list, m->bus, error);
 		if (is_systemd_current(stamp))
 			break;
-		/* cppcheck-suppress selfAssignment ; it misreads `?:`. */
 		rc = rf_manager_reload(m, error) ?: rc;
 	}
 	free(stamp);
