@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "bus.h"
+#include "daemon/lib/sys/clock.h"
 #include "daemon/service/systemd_bus.h"
 
 #define RECONNECT_MS 200
@@ -26,6 +27,8 @@ static struct watch *watches;
 static void record_event(struct watch *w, enum unit_event event, const char *cause)
 {
 	supervisor.has_news = w->has_changed = true;
+	if (event == UNIT_EXITED)
+		w->exit_ms = rf_boot_ms();
 	if (!event || (w->event && w->event <= UNIT_EXITED))
 		return;
 	w->event = event;

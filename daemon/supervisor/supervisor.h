@@ -37,6 +37,7 @@ struct watch {
 	enum unit_event event;         /* Holds the event for the next pass. */
 	bool has_changed;              /* A signal has arrived since the last pass. */
 	char cause[120];               /* Describes that event. */
+	long long exit_ms;             /* The time of the last UNIT_EXITED; 0 = none. */
 	bool is_stop_requested;        /* The supervisor's last request was a stop. */
 	long long request_ms;          /* The time of that request or kill; 0 = none. */
 	bool is_marked;                /* Its file in SYNC_DIRECTORY may exist. */

@@ -43,6 +43,8 @@ void units_set_members(struct service *s, const struct members *list)
 	s->context.members = *list;
 	each_member (s, i)
 		s->member[i] = bus_watch("%s", list->member[i].name);
+	for (unsigned i = 0; i < list->bindings; i++)
+		bus_watch("%s", list->binding[i]);
 	for (unsigned i = old_count; s->m->is_ready && i--;)
 		if (!is_in_any_service(old[i]))
 			bus_stop_unit(old[i]);
@@ -53,13 +55,34 @@ void units_set_members(struct service *s, const struct members *list)
 	s->has_members = true;
 }
 
+/* The job with which BindsTo= stops a unit looks like that of `systemctl stop`. */
+static void report_lost_binding(struct service *s, const struct watch *w)
+{
+	struct failure f = {.problem = RF_PROBLEM_EXIT, .restart_level = RF_LEVEL_SERVICE};
+
+	strcpy(f.unit, w->name);
+	for (unsigned i = 0; i < s->context.members.bindings; i++) {
+		const struct watch *other = bus_watch("%s", s->context.members.binding[i]);
+
+		if (other->exit_ms <= s->m->passing_ms || !s->m->is_passing)
+			continue;
+		snprintf(f.text, sizeof(f.text),
+			 "%.120s is not running, because it is bound to %.120s, which has "
+			 "exited.",
+			 w->name, other->name);
+		machine_on_failure(s->m, &f);
+	}
+}
+
 static void report_unit_event(struct service *s, unsigned i)
 {
 	struct watch *w = s->member[i];
 	struct failure f = {.problem = RF_PROBLEM_START, .restart_level = RF_LEVEL_SERVICE};
 
-	if (w->event == UNIT_STOP_REQUESTED && s->m->is_ready)
+	if (w->event == UNIT_STOP_REQUESTED && s->m->is_ready) {
 		s->m->is_package_stop |= units_is_package_manager_busy(false);
+		report_lost_binding(s, w);
+	}
 	if (w->event == UNIT_SKIPPED && s->context.members.member[i].is_optional)
 		w->state.has_completed = true;
 	if (!w->event || w->event > UNIT_EXITED || w->state.has_completed)

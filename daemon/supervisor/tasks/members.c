@@ -19,7 +19,7 @@ struct member_search {
 	struct candidate {
 		struct member member;
 		bool is_listed, is_placed;
-		char **after, **wanted_by, **triggered_by;
+		char **after, **binds_to, **wanted_by, **triggered_by;
 	} candidate[MEMBERS_MAX];
 };
 
@@ -42,6 +42,7 @@ static void describe_candidate(struct candidate *c, struct rf_bus_object *o)
 	c->member.is_oneshot = !fnmatch("*.service", name, 0) &&
 			       !strcmp(rf_bus_get_text(o, "Service.Type", type), "oneshot");
 	c->after = rf_bus_get_list(o, "Unit.After");
+	c->binds_to = rf_bus_get_list(o, "Unit.BindsTo");
 	c->wanted_by = rf_bus_get_list(o, "Unit.WantedBy");
 	c->triggered_by = rf_bus_get_list(o, "Unit.TriggeredBy");
 }
@@ -111,6 +112,15 @@ static void place_candidate(struct member_search *q, struct candidate *c, struct
 	list->member[list->count++] = c->member;
 }
 
+static void add_bindings(struct member_search *q, const struct candidate *c,
+			 struct members *list)
+{
+	for (char **name = c->binds_to; name && *name && list->bindings < BINDINGS_MAX; name++)
+		if (!fnmatch("*.service", *name, 0) && !find_candidate(q, *name))
+			snprintf(list->binding[list->bindings++], sizeof(*list->binding), "%s",
+				 *name);
+}
+
 int members_find(const struct rf_service *s, struct members *list,
 		 char error[RF_SERVICE_ERROR_BYTES])
 {
@@ -126,10 +136,13 @@ int members_find(const struct rf_service *s, struct members *list,
 	rf_bus_close(&q.bus);
 	for (struct candidate *c = q.candidate; c < q.candidate + q.count; c++)
 		classify_candidate(&q, c);
-	for (struct candidate *c = q.candidate; c < q.candidate + q.count; c++)
+	for (struct candidate *c = q.candidate; c < q.candidate + q.count; c++) {
 		place_candidate(&q, c, list);
+		add_bindings(&q, c, list);
+	}
 	for (struct candidate *c = q.candidate; c < q.candidate + q.count; c++) {
 		rf_bus_free_list(c->after);
+		rf_bus_free_list(c->binds_to);
 		rf_bus_free_list(c->wanted_by);
 		rf_bus_free_list(c->triggered_by);
 	}

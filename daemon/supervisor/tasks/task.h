@@ -8,6 +8,7 @@
 #include "ringfence/supervision.h"
 
 #define MEMBERS_MAX 64u
+#define BINDINGS_MAX 16u
 #define TASK_BUS_TIMEOUT_MS 10000u
 
 enum task_kind {
@@ -49,6 +50,9 @@ struct members {
 		bool is_optional; /* Another member wants it, so a condition may skip it. */
 		bool is_oneshot;
 	} member[MEMBERS_MAX];
+	/* Lists the other services that a member names in BindsTo=. Their exit stops it. */
+	unsigned bindings;
+	char binding[BINDINGS_MAX][RF_SERVICE_UNIT_BYTES];
 };
 
 struct task_context {

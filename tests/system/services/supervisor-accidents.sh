@@ -31,6 +31,20 @@ crash_during_restarts() {
 	expect_same_leader
 }
 
+# systemd stops the application with an ordinary job, although no administrator has asked for it.
+crashed_dependency() {
+	add_unit engine.service '[Service]' 'ExecStart=sleep infinity'
+	on_both 'mkdir -p /run/systemd/system/app.service.d
+		printf "[Unit]\nBindsTo=engine.service\nAfter=engine.service\n" >/run/systemd/system/app.service.d/bound.conf
+		systemctl start engine; systemctl daemon-reload'
+	on_leader 'ringfence restart data; : >/srv/data/log'
+	await_protection
+	on_leader 'systemctl kill --signal KILL engine'
+	must 30 "the application is restarted" has_started
+	expect_same_leader
+	on_both 'rm /run/systemd/system/app.service.d/bound.conf; systemctl daemon-reload'
+}
+
 maintenance_without_supervisor() {
 	crash_unsupervised
 	on_leader 'ringfence maintenance on --for 10min --reason test; systemctl start ringfence-supervisor'
@@ -117,6 +131,6 @@ supervisor_killed_during_reboot() {
 	reboot_during "$KILL_SUPERVISOR"
 }
 
-[ $# != 0 ] || set -- crash_during_restarts maintenance_without_supervisor supervisor_returns_during_move reboot_with_netdev \
-	supervisor_killed_during_reboot power_failure_without_supervisor old_filesystem_without_hooks fence_during_blocked_mount
+[ $# != 0 ] || set -- crash_during_restarts crashed_dependency maintenance_without_supervisor supervisor_returns_during_move \
+	reboot_with_netdev supervisor_killed_during_reboot power_failure_without_supervisor old_filesystem_without_hooks fence_during_blocked_mount
 run_steps "$@"
