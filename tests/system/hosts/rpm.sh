@@ -29,7 +29,7 @@ mapfile -t packages < <(rpm -qp --qf '%{NAME}\n' "$LAB"/now/*.rpm)
 
 # Of an `ls -l`, without what the two families keep in other places.
 file_names() {
-	sed '/^d/d; s/ -> .*//; s,.*/,,' | grep -Evx 'LICENSE|copyright|changelog.gz' | sort
+	sed '/^d/d; /\/lintian\//d; s/ -> .*//; s,.*/,,' | grep -Evx 'LICENSE|copyright|changelog.gz' | sort
 }
 for deb in "$LAB_BUILD"/deb/*.deb; do
 	name=$(dpkg-deb -f "$deb" Package)
