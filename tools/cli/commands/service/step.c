@@ -44,7 +44,7 @@ struct json_object *setup_write_request(const struct setup *s, const char *previ
 static int lock_service(const struct setup *s)
 {
 	char path[PATH_MAX];
-	int fd;
+	static int fd;
 
 	snprintf(path, sizeof(path), RF_SERVICES_RUN_DIR "-%s.lock", s->name);
 	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
