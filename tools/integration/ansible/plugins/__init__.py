@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Marks a package, so that mypy can follow the relative imports."""
+"""Contains the plugins of the collection ringfence.ha."""
