@@ -5,11 +5,12 @@
 #   make check-admin-mistakes              Run each mistake, and the tests of ssh and of the relay.
 #   make check-admin ADMIN_SEEDS=1..200    Run these sequences in ADMIN_LABS clusters side by side.
 #   make check-ansible                     Test the Ansible role.
+#   make bench-ansible                     Time a repeated playbook with this role and with that of 0.4.0.
 
 ADMIN_SEEDS ?= 1..200
 ADMIN_LABS ?= 4
 
-.PHONY: check-admin check-admin-mistakes check-ansible
+.PHONY: bench-ansible check-admin check-admin-mistakes check-ansible
 check-admin-mistakes: test-programs
 	@RF_SIDE_BY_SIDE=3 tests/lib/run admin $(addprefix tests/system/admin/,placement.sh accidents.sh sabotage.sh relay.sh \
 		config-mistakes.sh logins.sh volumes.sh)
@@ -24,3 +25,6 @@ endif
 
 check-ansible: deb test-programs
 	@tests/lib/run ansible tests/system/admin/ansible.sh
+
+bench-ansible: test-programs
+	@tests/system/admin/bench-ansible.sh 0bb833ae
