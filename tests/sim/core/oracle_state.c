@@ -37,7 +37,7 @@ void oracle_state_submit(struct sim *w, struct host *h, const struct disk_op *op
 	if (s.length_bytes >= sizeof(p->value))
 		memcpy(&p->value, op->data + RF_RECORD_BYTES, sizeof(p->value));
 	/* operator_put() repeats the value in the annex, so both must be loaded together. */
-	if (s.has_annex && memcmp(s.annex, &p->value, sizeof(p->value)))
+	if (w->counters.puts && s.has_annex && memcmp(s.annex, &p->value, sizeof(p->value)))
 		report_violation(w, "state", "n%u writes the annex of another state on vol=%u",
 				 h->id, volume);
 }

@@ -344,3 +344,12 @@ CALL(ssize_t, pwritev2, int fd, const struct iovec *iov, int count, off_t at, in
 	}
 	return __wrap_pwrite(fd, iov->iov_base, iov->iov_len, at);
 }
+
+/* Only the copy of the last valid configuration needs this, and the daemon runs without one. */
+CALL(FILE *, open_memstream, char **text, size_t *bytes)
+{
+	(void)text;
+	(void)bytes;
+	errno = ENOMEM;
+	return nullptr;
+}
