@@ -11,6 +11,7 @@
 
 #include "daemon/lib/status/entries.h"
 #include "daemon_sim.h"
+#include "ringfence/annex.h"
 
 /* The warning about short timings clears after a minute without a slow disk. */
 #define SETTLE_NS (70 * SECOND_NS)
@@ -22,7 +23,8 @@ static struct {
 	uint64_t minute;
 	/* These are the numbers of the last state written and the last state committed. */
 	uint64_t put, committed;
-	uint64_t begun; /* This is the number of the work item in progress, or 0. */
+	bool is_stopped; /* The last request for the service was a stop. */
+	uint64_t begun;  /* This is the number of the work item in progress, or 0. */
 } request_state;
 
 __attribute__((format(printf, 3, 4))) static void expect_reply(const struct client *c,
@@ -268,6 +270,31 @@ static void send_update(struct machine *leader, uint32_t verb)
 							       : request_state.begun);
 }
 
+static void service_done(struct client *c, uint32_t code, const char *text)
+{
+	expect_reply(c, code == c->a, "code %u instead of %u: %s", code, (unsigned)c->a, text);
+}
+
+/* A leader refuses the restart of a stopped service. Any other request awaits its commit. */
+static void send_service_request(const struct host *leader, enum rf_service_action action)
+{
+	const struct rf_service_request r = {
+		.id = request_state.minute + 1, .action = action, .service = "db"};
+	struct client *c = client_new(machine_of(leader), RF_CTL_SERVICE, 0);
+	struct rf_core_volume v;
+
+	if (!c)
+		return;
+	if (action != RF_ACTION_RESTART)
+		request_state.is_stopped = action == RF_ACTION_STOP;
+	rf_core_volume(rf_node_core(leader->node), 0, &v);
+	c->q.epoch = v.epoch;
+	c->a = action == RF_ACTION_RESTART && request_state.is_stopped ? RF_EXIT_NO
+								       : RF_EXIT_TIMED_OUT;
+	c->done = service_done;
+	client_send(c, &r, sizeof(r));
+}
+
 void send_periodic_request(void)
 {
 	const struct host *h = host_leader(test_env, 0);
@@ -277,6 +304,10 @@ void send_periodic_request(void)
 	    test_env->now < test_env->fault_end + SETTLE_NS ||
 	    test_env->now + LEAVE_NS > test_env->steady_end)
 		return;
+	/* The commits of the service records compete with those of the other requests. */
+	send_service_request(h, request_state.minute % 8 != 1 ? RF_ACTION_RESTART
+				: request_state.is_stopped    ? RF_ACTION_START
+							      : RF_ACTION_STOP);
 	switch (request_state.minute++ % 8) {
 	case 0:
 		query_all_machines(RF_CTL_STATUS, status_row, status_done);
