@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "oracle.h"
 #include "pool.h"
@@ -21,6 +22,13 @@
 uint8_t *disk_cell(struct sim *w, uint32_t disk, uint64_t offset)
 {
 	return w->disk[disk].cells + offset / w->super.id.stride_bytes * w->cell_bytes;
+}
+
+/* Cells that hold whole strides are contiguous, so a write can fill a state half. */
+static uint32_t get_write_capacity(const struct sim *w)
+{
+	return w->cell_bytes *
+	       (w->cell_bytes == w->super.id.stride_bytes ? w->super.state_strides : 1);
 }
 
 static void put_cell(struct sim *w, uint32_t disk, uint64_t offset, const uint8_t *record)
@@ -133,7 +141,7 @@ static struct disk_op *alloc_disk_op(struct sim *w)
 
 	if (!op) {
 		w->op = realloc(w->op, (w->ops + 1) * sizeof(*w->op));
-		op = calloc(1, sizeof(*op) + w->cell_bytes);
+		op = calloc(1, sizeof(*op) + get_write_capacity(w));
 		if (!w->op || !op)
 			abort();
 		op->data = (uint8_t *)(op + 1);
@@ -313,7 +321,7 @@ int disk_submit(struct sim *w, struct host *h, const struct rf_effect *e)
 	op->read_stride = (uint32_t)(e->io.read_offset / stride);
 	op->read_len = e->io.read_len;
 	op->read_count = (e->io.read_len + stride - 1) / stride;
-	op->data_len = e->io.data_len < w->cell_bytes ? e->io.data_len : w->cell_bytes;
+	op->data_len = MIN(e->io.data_len, get_write_capacity(w));
 	if (op->writes)
 		memcpy(op->data, e->io.data, op->data_len);
 	op->submit = w->now;
