@@ -6,10 +6,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/process.h"
 #include "daemon/service/definition_keys.h"
 #include "setup.h"
 
@@ -265,6 +268,25 @@ static int apply_file(const char *path)
 	return rc;
 }
 
+/* Returns true if a shell command succeeds. The keys that send signals belong to the command.
+ */
+static bool run_interactively(const char *command)
+{
+	sighandler_t on_interrupt, on_quit;
+	int status = -1;
+	pid_t pid;
+
+	if (rf_spawn((char *const *)HOST_ARGV("sh", "-c", command), RF_INHERIT, &pid))
+		return false;
+	on_interrupt = signal(SIGINT, SIG_IGN);
+	on_quit = signal(SIGQUIT, SIG_IGN);
+	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
+		continue;
+	signal(SIGINT, on_interrupt);
+	signal(SIGQUIT, on_quit);
+	return !status;
+}
+
 /* Runs the editor until the file is valid or the user gives up. `path` needs no quotes. */
 static int run_editor(const char *path, char **text)
 {
@@ -274,7 +296,7 @@ static int run_editor(const char *path, char **text)
 
 	snprintf(command, sizeof(command), EDIT_COMMAND "%s", path);
 	do {
-		if (system(command))
+		if (!run_interactively(command))
 			return fail(
 				RF_EXIT_NO,
 				"The editor has failed. Select one with the variable EDITOR.");
