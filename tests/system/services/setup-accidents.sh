@@ -125,6 +125,19 @@ handover_during_remount() {
 	on_leader 'findmnt -O noatime /srv/data'
 }
 
+# The new unit exits at once, so the volume can move before the previous file is restored.
+broken_new_unit() {
+	local n
+	for n in 1 2; do
+		on $n sh -c 'printf "[Service]\nExecStart=false\n" >/lib/systemd/system/broken.service'
+	done
+	run "$OTHER" 1 'Restoring the previous' service set data unit+=broken
+	for n in 1 2; do
+		expect_exit 1 on $n grep broken $directory/data.conf
+	done
+	must 60 "the service runs" status_says "$HOST" '^data runs on'
+}
+
 LAB_MIB=64 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --in-flight 5s --slot-timeout 5s
 for n in 1 2; do
 	hosts_serve_commands $n machine$n
@@ -137,7 +150,8 @@ for n in 1 2; do
 done
 on_leader 'ringfence setup service scratch --mkfs ext4 --mount /srv/scratch; ringfence setup --remove scratch --restart
 	mkdir /srv/data /var/uploads; echo kept >/srv/data/file; echo upload >/var/uploads/file; systemctl start app'
-for step in power_loss_before_copy standby_lost_during_copy dropped_bind read_only_standby simultaneous_changes handover_during_remount; do
+for step in power_loss_before_copy standby_lost_during_copy dropped_bind read_only_standby simultaneous_changes \
+	handover_during_remount broken_new_unit; do
 	$step
 	say "$SECONDS s: $step"
 done

@@ -195,7 +195,7 @@ changes() {
 	setup 0 '(was .*192.0.2.21/24)' "${app[@]}" --restart
 	setup 0 'restarts = the default (was 1)' "${app[@]}" --reset --dry-run --json
 	setup 2 'kernel rejects' service app --mount-options nosuch --restart
-	setup 1 'Restoring the previous' service app --unit app --unit broken --restart
+	setup 1 'Restoring the previous' service app --unit app --unit broken --restart --failover network
 	expect_exit 1 on "$HOST" grep broken /etc/ringfence/services/app.conf
 	runs_on "$HOST"
 }

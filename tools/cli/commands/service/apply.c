@@ -26,6 +26,8 @@
 #define POLL_MS 100
 /* systemd restarts the supervisor well within this time. */
 #define CONNECT_MS 10000
+/* A unit of Type=simple is active before its program can fail, and the status lags behind. */
+#define STABLE_MS 1000
 
 static int hold_fd = -1;
 static char hold_path[PATH_MAX];
@@ -203,7 +205,8 @@ static int copy_data(const struct setup *s)
 static int await_service(const struct setup *s)
 {
 	return request_level(RF_LOCAL_UP, RF_LEVEL_SERVICE, s->name)
-		       ?: service_await_running(s->name, rf_boot_ms() + SERVICE_START_MS);
+		       ?: service_await_running(s->name, rf_boot_ms() + SERVICE_START_MS,
+						STABLE_MS);
 }
 
 static int start_service(const struct setup *s, struct setup_outcome *outcome)

@@ -38,11 +38,14 @@ struct service_wait {
 	char host[RF_HOST_BYTES]; /* The first leader that has reported the service, or "". */
 	char cause[RF_SUPERVISE_TEXT_BYTES];
 	long long start_ms;
+	uint32_t stable_ms;   /* How long the service must have run. */
+	long long running_ms; /* Since when it has run in each reply, or 0. */
 };
 
 /* Returns an exit code, or -1 if the wait must continue. */
 static int judge_service_start(struct service_wait *w, const struct status_service *s)
 {
+	w->running_ms = s && s->state == RF_RUN_RUNNING ? w->running_ms ?: rf_boot_ms() : 0;
 	if (!s || !s->state)
 		return -1;
 	if (*w->host && *s->host && strcmp(w->host, s->host))
@@ -58,12 +61,14 @@ static int judge_service_start(struct service_wait *w, const struct status_servi
 	if (s->state == RF_RUN_FAILED && rf_boot_ms() - w->start_ms >= FAILURE_SETTLE_MS)
 		return fail(RF_EXIT_NO, "%s",
 			    status_find_value(s->object, "protection_text")->text);
-	return s->state == RF_RUN_RUNNING || s->state == RF_RUN_STOPPED ? 0 : -1;
+	if (w->running_ms)
+		return rf_boot_ms() - w->running_ms >= w->stable_ms ? 0 : -1;
+	return s->state == RF_RUN_STOPPED ? 0 : -1;
 }
 
-int service_await_running(const char *name, long long until_ms)
+int service_await_running(const char *name, long long until_ms, uint32_t stable_ms)
 {
-	struct service_wait w = {.start_ms = rf_boot_ms()};
+	struct service_wait w = {.start_ms = rf_boot_ms(), .stable_ms = stable_ms};
 	struct progress progress = progress_begin(0);
 
 	for (;; tool_sleep_ms(SERVICE_POLL_MS)) {
@@ -98,7 +103,7 @@ int service_await_volume(const char *volume, uint32_t timeout_ms)
 			    volume, row.owner_host);
 	rc = rc ?: control_volume_status(volume, &s);
 	for (unsigned i = 0; !rc && i < s.services; i++)
-		rc = service_await_running(s.service[i].name, until_ms);
+		rc = service_await_running(s.service[i].name, until_ms, 0);
 	control_status_free(&s);
 	return rc;
 }

@@ -12,10 +12,10 @@
  * code. */
 int service_await_leader(const char *volume, long long until_ms, struct status_volume *row);
 /*
- * Waits until the leader, which may be another host, runs a service or keeps it stopped on
- * purpose. Fails if the service fails or loses its leader. Returns an exit code.
+ * Waits until the leader, which may be another host, has run a service for `stable_ms` or keeps
+ * it stopped on purpose. Fails if the service fails or loses its leader. Returns an exit code.
  */
-int service_await_running(const char *name, long long until_ms);
+int service_await_running(const char *name, long long until_ms, uint32_t stable_ms);
 /* Waits until this host leads the volume and all its services run. Returns an exit code. */
 int service_await_volume(const char *volume, uint32_t timeout_ms);
 /*
