@@ -51,10 +51,10 @@ power_loss_before_copy() {
 	start_held_copy du
 	host_off "$HOST"
 	wait "$COPY"
+	must 60 "the other host leads" on "$OTHER" ringfence is-leader "$LAB_VOLUME"
 	host_on "$HOST"
 	hosts_serve_commands "$HOST" "machine$HOST"
-	must 60 "the other host leads" on "$OTHER" ringfence is-leader "$LAB_VOLUME"
-	hand_to "$HOST"
+	must 30 "the host with the service leads again" on "$HOST" ringfence is-leader "$LAB_VOLUME"
 	must 30 "the status names the copy" status_says "$HOST" 'copy of /srv/data .* is incomplete'
 	expect_exit 1 on "$HOST" findmnt /srv/data
 	run "$HOST" 107 'copy of /srv/data .* is incomplete' service set data restarts=1 --local
