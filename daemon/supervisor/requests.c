@@ -142,10 +142,15 @@ static void serve_down(struct client *c, struct service *first)
 	each_addressed (c, s) {
 		struct machine *m = s->m;
 
-		if (!c->is_applied && (m->is_frozen || machine_get_goal(m) >= level))
-			machine_override(m, level - 1);
-		else if (c->is_applied && !c->is_done && m->problem == RF_PROBLEM_STOP)
+		if (!c->is_applied) {
+			const enum rf_service_level goal = machine_get_goal(m);
+
+			machine_override(m, m->is_frozen || goal >= level ? level - 1 : goal);
+			/* A hold would freeze a stop that only the wanted state demands. */
+			m->has_override = true;
+		} else if (!c->is_done && m->problem == RF_PROBLEM_STOP) {
 			reply_to(c, RF_EXIT_AGAIN, "%s", m->text);
+		}
 		is_complete &= lacks_level(s, level) || machine_get_goal(m) >= level;
 	}
 	supervisor.has_news |= !c->is_applied;
