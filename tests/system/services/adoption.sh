@@ -202,7 +202,7 @@ clean_move() {
 	move=$!
 	must 30 "the stop begins" has_state app deactivating
 	expect_exit 0 on "$HOST" python3 -c 'import socket; socket.socket(socket.AF_UNIX).connect("/run/app.sock")'
-	expect_exit 0 on "$HOST" systemctl start --no-block app
+	expect_exit 0 on "$HOST" sh -c '! systemctl start --no-block app'
 	[ -z "${SLOW-}" ] || must 90 "the move outlasts all fixed timeouts" grep -q '(6. s so far' "$LAB/move"
 	expect_exit 0 on "$HOST" systemctl stop delay
 	must 30 "the service has stopped" has_state late deactivating
