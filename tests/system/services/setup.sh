@@ -231,7 +231,7 @@ removal() {
 	has_line 'mount-options = nouuid'
 	setup 0 'app.service no longer depends' service app --remove
 	expect_exit 1 on "$HOST" systemctl start app
-	expect_exit 0 on "$HOST" sh -ec 'cd /etc/systemd/system; rm -f *.service.d/after-ringfence.conf; rmdir app.service.d'
+	expect_exit 0 on "$HOST" sh -ec 'cd /etc/systemd/system; rm -f *.service.d/after-ringfence.conf; rmdir app.service.d broken.service.d'
 	expect "the other service runs on" status_says "$HOST" 'service second: running'
 	setup 0 '^remove' --remove second --restart
 	expect "files are left: $(diff <(files) - <<<"$before")" [ "$(files)" = "$before" ]

@@ -287,6 +287,7 @@ int setup_remove_service(struct setup *s)
 	if (rc)
 		return rc;
 	originals_forget_marks(&s->installed, NULL);
+	rmdir(RF_SERVICES_DIR); /* The directory is removed only if it is empty. */
 	for (unsigned i = 0; i < s->installed.units; i++)
 		note("%s no longer depends on this host being the leader of volume %s, so "
 		     "nothing prevents it from running on several hosts at once. Make sure "
