@@ -106,7 +106,11 @@ say "the limit is that of all hosts, also for a daemon that has just begun"
 configure handovers-per-hour 2
 lab_stop_node $b
 lab_node $b
+# A service that never starts would return in spite of the limit (rule FAILED_MOVE).
+service $b true
 must 10 "an operator may hand over" tool "$a" handover vol0 --to $b
+checked $b ok 1
+service $b false
 must 10 "status says why it stays" says $b 'not handed over because the limit handovers-per-hour'
 checked $b failed 4
 expect "the log says it once" [ "$(grep -c 'unhealthy .*handovers-per-hour' "$LAB/node$b.log")" = 1 ]

@@ -122,9 +122,9 @@ expect "405" [ "$(in_node "$other" curl -s -m 10 -o /dev/null -w '%{http_code}' 
 	"http://127.0.0.1:${PORT[$other]}/metrics")" = 405 ]
 
 # Every name of the one list is there, and only those; each line has the form.
-# The metrics of pools are checked in pool-hosts.sh.
+# The metrics of pools are checked in pool-hosts.sh, and those of services in service-states.sh.
 sed -n 's/^\tX([A-Z_]*, "\([a-z_]*\)", .*/ringfence_\1/p' \
-	"$LAB_ROOT/include/ringfence/metrics.h" | grep -v _pool_ | sort >"$LAB/names"
+	"$LAB_ROOT/include/ringfence/metrics.h" | grep -Ev '_pool_|_service_(up|down|info|failures_total)$' | sort >"$LAB/names"
 expect "names" diff "$LAB/names" <(sed -n 's/^# TYPE \([a-z_]*\) .*/\1/p' "$LAB/scrape" | sort)
 ! grep -vE '^(# (HELP|TYPE) ringfence_|ringfence_[a-z_]+(\{[a-z0-9_]+="[^"]*"(,[a-z0-9_]+="[^"]*")*\})? -?[0-9.]+$)' \
 	"$LAB/scrape" || lab_fail "a line that is no figure"

@@ -55,7 +55,7 @@ lab_await_verdict "$unprotected b fails the configuration test of db\. The 'find
 must 10 "the hook reports it" lab_has_event '^b degraded .*rehearsal-fails'
 expect "a move is refused" eval '! tool 1 move db 2>/dev/null'
 lab_report 1 db $LAB_FAILED problem=2 flags=1
-must 10 "the supervisor learns that only a retry can help" grep -q 'db orders=0x4$' "$LAB/orders1"
+must 10 "the supervisor learns that only a retry can help" grep -q 'db orders=0x6$' "$LAB/orders1"
 lab_report 1 db
 lab_await_verdict "$unprotected b fails"
 lab_report 2 db

@@ -39,6 +39,7 @@ lab_report 1 db $LAB_FAILED problem=2
 lab_await_verdict '^CRITICAL: db is DOWN\. NOT protected: db has exited on a\. The cause\. .*`ringfence start db`\.$'
 lab_await_verdict '^OK: web runs on a\. Protected: b can take over\.$'
 expect "the standby's metric shows it" has_metric 2 'ringfence_service_down{volume="vol0",service="db"} 1'
+expect "a metric has the problem" has_metric 2 'ringfence_service_info{volume="vol0",service="db",state="failed",problem="exited"} 1'
 expect "the other service is up" has_metric 2 'ringfence_service_up{volume="vol0",service="web"} 1'
 must 5 "the JSON shows it" lab_status_is 2 '.services[0] | .state == "stopped" and .leader_state == "failed" and .problem == "exited" and .host == "a"'
 lab_report 1 db $LAB_STARTING
