@@ -28,8 +28,8 @@ must 30 "the repair clears the fault" lab_status_is 2 '.volumes[0].trouble_cause
 
 say "Only the other host shows that a path has been missing since the start."
 lab_stop_node 2
-lab_array break-path 2 data loss 1
+lab_array reduce-map 2 data 0
 lab_node 2
 must 40 "the status compares the paths" lab_status_is 1 '.volumes[0].protection_cause == "path-missing"'
-lab_array repair-path 2 data
+lab_array reload-map 2 data
 await_protection

@@ -90,8 +90,11 @@ class Multipath(Device):
         for path in self.paths:
             with contextlib.suppress(OSError):
                 self.claim(path)
-        members = "".join(f"{path.number} 1 " for path in self.claims)
-        groups = f"1 1 round-robin 0 {len(self.claims)} 1 {members}" if members else "0 0 "
+        self.use_paths(list(self.claims))
+
+    def use_paths(self, paths: list[DiskPath]) -> None:
+        members = "".join(f"{path.number} 1 " for path in paths)
+        groups = f"1 1 round-robin 0 {len(paths)} 1 {members}" if members else "0 0 "
         self.load_table(f"{QUEUEING}0 {groups}")
         self.swap_table(lambda: None)
 
