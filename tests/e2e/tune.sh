@@ -66,8 +66,11 @@ slow() {
 must 60 "repeated stalls are reported as unfit timings" slow
 must 5 "health says so" eval 'tool 1 status | grep -q timing-misfit'
 
-# The timings that the command proposes now tolerate the same stalls.
-expect_exit 0 tool 1 tune --for 1
+# The timings that the command proposes during a stall tolerate the next ones.
+tool 1 tune --for 4 >"$LAB/out" &
+lab_hold_fault 1
+lab_path_stall_for 1 600
+expect "tune fails during a stall" wait $!
 read -ra options < <(sed -n 's/^  ringfence change \(--heartbeat.*\) \.\.\.$/\1/p' "$LAB/out")
 expect_exit 0 rf change --yes "${options[@]}" "$LAB_AREA"
 must 30 "a leader after the change" lab_find_leader
