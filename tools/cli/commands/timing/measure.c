@@ -94,6 +94,16 @@ static bool is_same_metric_series(const struct rf_ctl_metric *a, const struct rf
 	       !memcmp(a->area, b->area, sizeof(a->area));
 }
 
+/* The status has only the last operation, so its samples miss most stalls. */
+static void add_slowest_operation(struct measurement *m, const struct rf_histogram *h)
+{
+	static const uint32_t bounds_us[] = {RF_METRIC_BOUNDS_US};
+
+	for (unsigned i = RF_METRIC_BOUNDS; i && bounds_us[i - 1] > m->disk.worst_us; i--)
+		if (h->bucket[i])
+			add_latency_sample(&m->disk, bounds_us[i - 1]);
+}
+
 static void add_metric_delta(struct measurement *m, const struct rf_ctl_metric *r,
 			     const struct metric_rows *before)
 {
@@ -115,6 +125,8 @@ static void add_metric_delta(struct measurement *m, const struct rf_ctl_metric *
 		 * each bucket. A sum would count a single network outage once for every peer.
 		 */
 		merge_histogram(&m->stalls.network, &h, true);
+	if (r->metric == RF_METRIC_DISK_OPERATION)
+		add_slowest_operation(m, &h);
 	m->stalls.has_peers |= r->metric == RF_METRIC_PEER_GAP && !is_histogram_empty(&h);
 }
 
