@@ -112,6 +112,12 @@ expect "404 for a volume that is not there" code "$other" /leader/nothing 404
 expect "404 for a name with a zero byte in it" code "$first" "/leader/$LAB_VOLUME%00x" 404
 expect "404 for a path that is not there" code "$other" /etc/passwd 404
 expect "200" code "$other" / 200
+lab_use supervisor
+for node in 1 2 3; do
+	lab_report $node db
+	lab_supervise $node
+done
+lab_await_verdict 'db runs on'
 get "$first" /metrics >"$LAB/scrape"
 expect "metrics over HTTP" grep -q "^ringfence_is_leader$v} 1\$" "$LAB/scrape"
 for x in all:3 good:3 needed:2; do # only who votes counts
@@ -122,9 +128,9 @@ expect "405" [ "$(in_node "$other" curl -s -m 10 -o /dev/null -w '%{http_code}' 
 	"http://127.0.0.1:${PORT[$other]}/metrics")" = 405 ]
 
 # Every name of the one list is there, and only those; each line has the form.
-# The metrics of pools are checked in pool-hosts.sh, and those of services in service-states.sh.
+# The metrics of pools are checked in pool-hosts.sh.
 sed -n 's/^\tX([A-Z_]*, "\([a-z_]*\)", .*/ringfence_\1/p' \
-	"$LAB_ROOT/include/ringfence/metrics.h" | grep -Ev '_pool_|_service_(up|down|info|failures_total)$' | sort >"$LAB/names"
+	"$LAB_ROOT/include/ringfence/metrics.h" | grep -v _pool_ | sort >"$LAB/names"
 expect "names" diff "$LAB/names" <(sed -n 's/^# TYPE \([a-z_]*\) .*/\1/p' "$LAB/scrape" | sort)
 ! grep -vE '^(# (HELP|TYPE) ringfence_|ringfence_[a-z_]+(\{[a-z0-9_]+="[^"]*"(,[a-z0-9_]+="[^"]*")*\})? -?[0-9.]+$)' \
 	"$LAB/scrape" || lab_fail "a line that is no figure"
