@@ -65,7 +65,7 @@ expect "the new volumes have disturbed the service" [ "$(identity)" = "$before" 
 
 for command in status nodes; do
 	expect_exit 0 on a ringfence $command
-	expect_output '^vol0,files,logs  '
+	expect_output '^vol0,files,logs '
 	expect_output '^mail  '
 done
 both='[.areas[] | .area_volumes, .exit_status] == [["vol0", "files", "logs"], 0, ["mail"], 0]'
