@@ -130,7 +130,7 @@ static void print_service_settings(FILE *f, const struct rf_service *s, const st
 				   const struct rf_profiles *profiles)
 {
 	fputs("# At a shutdown, the unit stops while the daemon still provides the storage.\n"
-	      "After=ringfenced.service\n",
+	      "After=ringfenced-services.target\n",
 	      f);
 	for (unsigned i = 0; i < s->mounts; i++)
 		fprintf(f, "%s%s\n", &MOUNT_SETTING[1], s->mount[i].path);

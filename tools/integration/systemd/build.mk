@@ -11,7 +11,8 @@ CATALOGDIR ?= $(PREFIX)/lib/systemd/catalog
 SYSCONFDIR ?= /etc
 
 RF_UNITS := ringfenced.service ringfence-gates.service ringfence-exporter.service ringfence-leader@.target \
-	ringfence-is-leader@.service ringfence-is-not-leader@.service ringfence-supervisor.service ringfence-target.service
+	ringfence-is-leader@.service ringfence-is-not-leader@.service ringfence-supervisor.service ringfence-target.service \
+	ringfenced-services.target
 
 # $(call rf_install_paths,DIRECTORY,NAME,FILE[,MODE]) installs FILE as DIRECTORY/NAME and replaces
 # variables such as @SBINDIR@ with the installation paths.
