@@ -51,7 +51,9 @@ static bool has_unit_processes(struct rf_bus_object *o)
 /* Returns when an orphan was started, on CLOCK_MONOTONIC, or 0 for any other process. */
 static uint64_t get_orphan_start_us(pid_t pid)
 {
-	const uint64_t suspended_us = (rf_boot_ns() - rf_clock_ns(CLOCK_MONOTONIC)) / 1000;
+	/* The boot clock is read last, so that the difference cannot be negative. */
+	const uint64_t monotonic_ns = rf_clock_ns(CLOCK_MONOTONIC);
+	const uint64_t suspended_us = (rf_boot_ns() - monotonic_ns) / 1000;
 	unsigned long long ticks = 0;
 	char line[1024] = "", state = 0;
 	int parent = 0;
