@@ -65,7 +65,7 @@ installation() {
 	run "$HOST" 69 'ssh could not connect' "${data[@]}" --ssh 'sh -c "exit 255"'
 	run "$HOST" 2 'Invalid filesystem' "${data[@]}" --mkfs vfat
 	expect_exit 1 on "$HOST" test -e /etc/ringfence/services
-	run "$HOST" 0 'gateway fd99::100 stops' "${data[@]}" --no-start
+	run "$HOST" 0 'gateway 192.0.2.100 replies' "${data[@]}" --no-start
 	expect_exit 0 on "$HOST" sh -ec 'systemctl start ringfence-vol0-device; echo raw | dd of=/dev/ringfence/vol0/1 conv=fsync'
 	run "$OTHER" 107 'unknown format' "${data[@]}" --mkfs ext4
 	expect_exit 0 on "$HOST" dd if=/dev/zero of=/dev/ringfence/vol0/1 count=1 conv=fsync
