@@ -149,7 +149,7 @@ killed_during_stop() {
 	expect_exit 0 on "$HOST" systemctl daemon-reload
 	kill_units "$OTHER" 'ringfence-operation-*'
 	kill_units "$HOST" ringfence-failover-test
-	must 30 "the recovery requests a start" status_says "$HOST" 'service data: restarting'
+	must 30 "the recovery requests a start" status_says "$HOST" '^data is restarting on'
 	on "$HOST" rm /run/hold
 	recovers "$HOST"
 }
