@@ -117,7 +117,7 @@ for node in 1 2 3; do
 	lab_report $node db
 	lab_supervise $node
 done
-lab_await_verdict 'db runs on'
+lab_await_verdict '^OK: db runs on'
 get "$first" /metrics >"$LAB/scrape"
 expect "metrics over HTTP" grep -q "^ringfence_is_leader$v} 1\$" "$LAB/scrape"
 for x in all:3 good:3 needed:2; do # only who votes counts

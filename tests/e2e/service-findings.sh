@@ -73,6 +73,8 @@ expect_exit 0 tool 1 resume
 await_protected b
 
 say "A start that exceeds its bound is a failure."
+must 10 "leader-command passes, which completes the takeover" \
+	eval 'tool 2 metrics | grep -q "^ringfence_hook_runs_total.*\"health\".*\"ok\"} [1-9]"'
 lab_report 2 db $LAB_RESTARTING overdue=1
 await_protected a
 expect "the cause is reported" lab_has_event '^b service-change db failed timed-out'
