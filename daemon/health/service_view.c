@@ -91,8 +91,8 @@ static void derive_from_report(struct rf_service_view *v, const struct rf_local_
 	if (v->state == RF_RUN_FAILED) {
 		v->problem = v->problem ?: RF_PROBLEM_START;
 	} else if (!rf_service_is_settled(v) && !is_request_new && is_overdue(r, f->now_ns)) {
-		snprintf(v->text, sizeof(v->text), "It is still %s. %.290s",
-			 rf_run_state_types[r->state].name, r->text);
+		snprintf(v->text, sizeof(v->text), "It is still %s.%s%.290s",
+			 rf_run_state_types[r->state].name, *r->text ? " " : "", r->text);
 		v->state = RF_RUN_FAILED;
 		v->problem = RF_PROBLEM_TIMEOUT;
 	} else if (v->state == RF_RUN_RUNNING && f->is_command_failing &&
