@@ -41,7 +41,7 @@ expected() {
 	echo "644 usr/share/ringfence/haproxy/haproxy.cfg"
 	echo "755 usr/sbin/fence_ringfence"
 	echo "755 usr/lib/ocf/resource.d/ringfence/volume"
-	for f in ringfenced.service ringfence-exporter.service ringfence-leader@.target \
+	for f in ringfenced.service ringfenced-services.target ringfence-exporter.service ringfence-leader@.target \
 		ringfence-is-leader@.service ringfence-is-not-leader@.service \
 		ringfence-gates.service ringfence-supervisor.service ringfence-target.service; do
 		echo "644 usr/lib/systemd/system/$f"
