@@ -124,7 +124,9 @@ static void examine_main_unit(struct service *s, unsigned i, struct unit_summary
 		sum->name = w->name;
 	sum->are_active = false;
 	sum->has_stopped |= unit_is_down(u);
-	sum->is_stopping |= u->now.activity == UNIT_DEACTIVATING;
+	/* A unit still looks active while the request for its stop is on its way. */
+	sum->is_stopping |= u->now.activity == UNIT_DEACTIVATING ||
+			    (w->is_stop_requested && (u->own_job || u->calls));
 	sum->awaits_service |= s->m->needs_start && awaits_other_service(s, w);
 }
 
