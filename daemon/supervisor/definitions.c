@@ -63,9 +63,16 @@ static void watch_files(void)
 	is_outdated = true;
 }
 
+/* A setup that runs on each host finds the IDs only on the host with the data. */
+static uint64_t digest_shared_keys(struct rf_service definition)
+{
+	definition.ids = 0;
+	return rf_service_digest(&definition);
+}
+
 static void set_definition(struct service *s, const struct rf_service *definition)
 {
-	const uint64_t digest = rf_service_digest(definition);
+	const uint64_t digest = digest_shared_keys(*definition);
 
 	s->context.service = *definition;
 	s->digest = (uint32_t)(digest ^ digest >> 32) ?: 1;
