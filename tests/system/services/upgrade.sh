@@ -101,7 +101,8 @@ fail_over
 await_protection
 db_unnoticed "the package upgraded" install_next "$HOST"
 expect "the leader runs the new version" runs_next_version "$HOST"
-expect_exit 0 diff <(on 1 ringfence service show pg) <(on 2 ringfence service show pg)
+# Release 0.4.0 has recorded the IDs only on the host with the data.
+expect_exit 0 diff -I '^id = ' <(on 1 ringfence service show pg) <(on 2 ringfence service show pg)
 db_unnoticed "a quick watchdog" on "$HOST" bash -ec "$("$LAB_ROOT/tests/system/manual/example" "$LAB_ROOT/man/ringfenced.8.md" watchdog)"
 db_unnoticed "the daemon hangs" on "$HOST" systemctl kill --kill-who=main --signal=STOP ringfenced
 expect "the watchdog ended it" on "$HOST" journalctl --quiet --unit ringfenced --grep 'Watchdog timeout'
