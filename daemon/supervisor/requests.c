@@ -85,6 +85,8 @@ static void raise_level(struct service *s, enum rf_service_level level)
 		return;
 	if (!has_goal || machine_get_goal(m) < level)
 		machine_override(m, level);
+	/* A hold ignores the wanted state, even if that is the requested level. */
+	m->has_override |= s->is_held && level != RF_LEVEL_SERVICE;
 	if (m->state == RF_RUN_FAILED && (level == RF_LEVEL_SERVICE || m->is_exhausted))
 		machine_revive(m);
 }
