@@ -11,7 +11,9 @@
 rests() {
 	must 30 "the service has stopped on host $1" status_says "$1" 'service pg: stopped$'
 	expect_exit 1 on "$1" findmnt "$DB_DIRECTORY"
-	expect_exit 1 on "$1" pidof postgres nbdfuse
+	expect_exit 1 on "$1" pidof nbdfuse
+	# The configuration test of a standby runs postgres on a temporary directory.
+	expect_exit 1 on "$1" sh -c 'ps -C postgres -o unit:80= | grep -v ringfence-supervisor.service | grep [.]'
 	no_address "$1"
 }
 
