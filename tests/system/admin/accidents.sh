@@ -94,7 +94,7 @@ await_first_line a 'when b takes over'
 expect_exit 0 on b ringfence "${SERVICE[@]}" --local --mount-options noatime
 await_first_line a 'when c takes over'
 expect_exit 0 on c ringfence pause
-await_first_line a 'NOT protected: b defines the services differently'
+await_first_line a 'NOT protected: b has a different definition of data'
 expect_exit 0 on b ringfence setup service data --local --remove
 await_first_line a 'NOT protected: b lacks a service'
 expect_exit 0 on c ringfence resume
