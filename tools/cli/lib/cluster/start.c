@@ -6,6 +6,7 @@
 #include "daemon/lib/format/obstacle.h"
 #include "daemon/lib/status/fault_table.h"
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/drain.h"
 #include "install.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/service/systemctl.h"
@@ -125,7 +126,8 @@ static bool is_pool_row(const struct rf_config *c, const struct status_volume *v
 static const char *explain_not_ready(const struct control_status *s,
 				     const struct status_volume *v, const struct rf_config *c)
 {
-	if (v->role == RF_ROLE_ACTIVE)
+	/* A drained host stays out on purpose, so a repeated command must not wait for it. */
+	if (v->role == RF_ROLE_ACTIVE || !access(RF_DRAIN_PATH, F_OK))
 		return NULL;
 	if (v->role != RF_ROLE_FOLLOWER || !v->has_leader || is_pool_row(c, v))
 		return *v->waiting ? v->waiting
