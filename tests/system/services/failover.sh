@@ -183,6 +183,8 @@ failed_unit() {
 # A port that is removed from the bridge keeps its carrier.
 network_failure() {
 	await_protection
+	# The port would otherwise reply for the gateway (arp_ignore in ip-sysctl.rst of the kernel).
+	on_client sysctl -qw net.ipv4.conf.all.arp_ignore=1
 	on_client ip link set "p$HOST" nomaster
 	runs_on "$OTHER"
 	expect_exit 0 on "$OTHER" sh -c 'journalctl -u ringfenced | grep "cause=unhealthy.*does not reply on eth0"'
