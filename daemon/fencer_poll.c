@@ -26,6 +26,13 @@
 /* A status reply lists keys that the fencer has read up to 2.5 s earlier. */
 #define KEY_LIST_AGE_NS 3000000000ull
 
+/* A key of a host that has left or is evicted, which the fencer has listed in each reply. */
+struct key_sighting {
+	uint64_t since_ns; /* Time of the first such reply; 0 = no such key. */
+	/* The host's lease and slot at that time. A change of either makes it another key. */
+	uint64_t fenced_below, incarnation;
+};
+
 /* True for each fencer that has not yet answered the last status request. */
 static bool is_poll_pending[RF_CONFIG_VOLUMES_MAX];
 
@@ -64,13 +71,12 @@ static void request_removal(struct area_state *p, uint32_t verb, uint32_t node)
  */
 static void check_leftover_keys(struct volume_state *m, const struct rf_fence_reply *r)
 {
-	static uint64_t first_seen_ns[RF_CONFIG_VOLUMES_MAX];
-	static uint64_t fenced_below[RF_CONFIG_VOLUMES_MAX]; /* The value at the last reply. */
+	static struct key_sighting sightings[RF_CONFIG_VOLUMES_MAX];
 	struct area_state *p = m->area_state;
 
 	p->leftover_key_node = 0;
 	while ((m = rf_next_foreign_lease(m))) {
-		const ptrdiff_t i = m - p->daemon->volume_state;
+		struct key_sighting *seen = &sightings[m - p->daemon->volume_state];
 		const uint32_t node = rf_host_of_lease(m->number);
 		const bool has_key =
 			rf_bit_get(r->present, m->number) || r->partial_node == node;
@@ -84,15 +90,18 @@ static void check_leftover_keys(struct volume_state *m, const struct rf_fence_re
 		is_evicted = rf_is_host_evicted(&lease, node);
 		/* Without the quorum disks, this node cannot see that a host has joined. */
 		if (!has_key || !(has_left || is_evicted) || p->is_heartbeat_late)
-			first_seen_ns[i] = 0;
-		else if (!first_seen_ns[i] || fenced_below[i] != lease.fenced_below)
-			first_seen_ns[i] = rf_loop_clock_ns();
-		fenced_below[i] = lease.fenced_below;
+			seen->since_ns = 0;
+		else if (!seen->since_ns || seen->fenced_below != lease.fenced_below ||
+			 seen->incarnation != peer.incarnation)
+			*seen = (struct key_sighting){rf_loop_clock_ns(), lease.fenced_below,
+						      peer.incarnation};
 		/* Until then, the list of keys may be older than the last eviction. */
-		is_certain = first_seen_ns[i] &&
-			     rf_loop_clock_ns() - first_seen_ns[i] > KEY_LIST_AGE_NS;
-		if (has_left && is_certain)
+		is_certain =
+			seen->since_ns && rf_loop_clock_ns() - seen->since_ns > KEY_LIST_AGE_NS;
+		if (has_left && is_certain) {
 			p->leftover_key_node = node;
+			p->leftover_key_incarnation = peer.incarnation;
+		}
 		if (is_evicted && r->partial_node == node) {
 			if (RF_RULE(EVICT_AGAIN, is_certain))
 				request_removal(p, RF_ADMIN_EVICT, node);

@@ -358,14 +358,17 @@ static void describe_silent_node(struct rf_fault_report *r, const struct volume_
 		 find_silent_node(p, node) ? " Other nodes are not responding either." : "");
 }
 
-/* Test the slot again, so that the message never advises fencing a host that has returned. */
+/*
+ * Test the slot again, so that the message never advises fencing a host that has returned. If
+ * it has left again, its peers are still removing a new key.
+ */
 static bool has_leftover_key(const struct area_state *p)
 {
 	struct rf_core_peer peer = {0};
 
 	if (p->leftover_key_node)
 		rf_core_peer(rf_node_core(p->node), p->leftover_key_node, &peer);
-	return peer.state == RF_SLOT_FREE;
+	return peer.state == RF_SLOT_FREE && peer.incarnation == p->leftover_key_incarnation;
 }
 
 static void describe_leftover_key(struct rf_fault_report *r, const struct volume_state *m)

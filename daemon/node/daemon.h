@@ -69,8 +69,9 @@ struct area_state {
 	uint64_t key_mismatch_until_ns;
 	uint32_t key_mismatch_node; /* The node whose datagram was rejected last. */
 	uint32_t leftover_key_node; /* A node that has left the pool with a key; 0 = none. */
-	bool has_old_sessions;      /* A session of an earlier daemon may still exist. */
-	bool is_lock_table_full;    /* A lock was refused, and none was released since. */
+	uint64_t leftover_key_incarnation; /* The incarnation of that node that has left. */
+	bool has_old_sessions;             /* A session of an earlier daemon may still exist. */
+	bool is_lock_table_full; /* A lock was refused, and none was released since. */
 	/* The measured disk latency is too high for the timings of the area. */
 	bool timings_too_short;
 	bool joined, halted;

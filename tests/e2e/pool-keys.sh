@@ -34,7 +34,16 @@ must 30 "the key is reported" has_warning
 expect_exit 0 tool 1 status
 expect_output 'ringfence fence 2 --wait'
 
-say "The warning ends when the host returns."
+say "The warning ends when the host returns, and does not apply to its next departure."
+# Without its fencer, node 1 gets no list of keys between the two departures.
+fencer=$(lab_list_fencers 1)
+kill -STOP "$fencer"
+lab_start_pool 2
+must 20 "node 1 sees the return" lab_pool_host_is 1 2 active
+expect_exit 1 has_warning
+leave_with_key
+expect_exit 1 has_warning
+kill -CONT "$fencer"
 lab_start_pool 2 3
 expect_no_fault
 must 30 "node 1 has the reports of both hosts" lab_status_is 1 '.volumes[0].protection == "protected"'
