@@ -152,7 +152,7 @@ def setup() -> None:
     """Create two volumes on one quorum disk, and set up each service with one command."""
     init = "ringfence init prod --hosts a,b --quorum-disk /dev/mapper/quorum --accept-key-loss --yes"
     A.run(f"{init} --data /dev/mapper/data")
-    B.run("ringfence join a --yes")
+    B.run("ringfence join a")
     A.wait_for("mariadb -e 'CREATE DATABASE d; CREATE TABLE d.t (n INT); CREATE USER u; GRANT ALL ON d.* TO u'")
     run_example(A, "mariadb")
     C.run("systemd-run -u db -p StandardOutput=file:/srv/db.acks -p StandardError=file:/srv/db.errors "
