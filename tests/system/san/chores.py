@@ -158,8 +158,8 @@ def setup() -> None:
     C.run("systemd-run -u db -p StandardOutput=file:/srv/db.acks -p StandardError=file:/srv/db.errors "
           f"python3 /srv/chores_client.py db {ADDRESSES['db']}")
     with undisturbed("db"):
-        A.run(f"{init} --volume files --data /dev/mapper/files")
-        run_example(A, "nfs", "--volume files")
+        A.run(f"{init} --volume vol1 --data /dev/mapper/files")
+        run_example(A, "nfs", "--volume vol1")
     C.run("systemd-run -u nfs -p StandardOutput=file:/srv/nfs.acks -p StandardError=file:/srv/nfs.errors "
           f"python3 /srv/chores_client.py nfs {ADDRESSES['nfs']}")
     settle()
