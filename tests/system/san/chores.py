@@ -206,7 +206,8 @@ def halt() -> None:
     """Somebody stops MariaDB with systemctl, and the remedy in the status starts it."""
     host = find_host("db")
     with undisturbed("nfs"):
-        host.run("systemctl stop mariadb")
+        # The client would otherwise start the server again through the socket.
+        host.run("systemctl stop mariadb.socket mariadb")
         other(host).run(wait_for_status(other(host), "db is DOWN.*?Run `([^`]*)`"))
 
 
