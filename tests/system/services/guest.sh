@@ -151,6 +151,7 @@ part_reservation() {
 }
 
 # The daemon hangs, so it reports no end. The lease is 10 s, and systemd would end the daemon after 20 s.
+# The supervisor is stopped, because it would unmount the filesystem, and the writer would continue on the local disk.
 part_expiry() {
 	local daemon
 	area "device = $(disk 1)" 'fence = expiry'
@@ -158,9 +159,12 @@ part_expiry() {
 	check "the plain example" bash -e /mnt/lab/plain
 	echo "$part" | dd of=/srv/files/kept conv=fsync status=none
 	daemon=$(systemctl show --property MainPID --value ringfenced)
+	systemctl stop ringfence-supervisor
 	kill -STOP "$daemon"
 	check "the device is cut off when the lease expires" timeout 16 sh -c \
 		'while dd if=/dev/zero of=/srv/files/busy count=1 conv=fsync; do sleep 0.5; done'
+	check "the filesystem is still mounted" grep /srv/files /proc/mounts
+	systemctl start ringfence-supervisor
 	cleans_up
 	kill -CONT "$daemon"
 	comes_back /srv/files
