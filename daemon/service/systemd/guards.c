@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Writes and replaces the drop-ins of the units of each service. See guards.h. */
+#include <argz.h>
 #include <errno.h>
 #include <fnmatch.h>
 #include <glob.h>
@@ -24,7 +25,8 @@
 
 struct member {
 	char unit[RF_SERVICE_UNIT_BYTES];
-	bool is_job; /* A timer starts this unit. */
+	bool is_job;          /* A timer starts this unit. */
+	bool precedes_daemon; /* systemd orders this unit before ringfenced.service. */
 };
 
 /* Holds the units that one service guards. */
@@ -55,16 +57,72 @@ static bool has_member(const struct members *m, const char *unit)
 	return false;
 }
 
-static void add_member(struct members *m, const char *unit, bool is_job)
+/* Returns a list property of a unit, or with `property` NULL the units behind it. */
+static char **query_related_units(sd_bus *bus, struct members *m, const char *unit,
+				  const char *property)
 {
+	char *path = NULL, **related = NULL;
+	struct rf_bus_object o = {.bus = bus};
+
+	o.has_failed = sd_bus_path_encode(RF_SYSTEMD_PATH "/unit", unit, &path) < 0;
+	o.path = path;
+	if (path)
+		related = property ? rf_bus_get_list(&o, property) : rf_bus_get_members(&o);
+	m->is_complete &= !o.has_failed;
+	free(path);
+	return related;
+}
+
+/*
+ * Returns true if a chain of Before= leads from a unit to the daemon. Ordering such a unit
+ * after the daemon would form a cycle, which systemd breaks at each boot by deleting any of its
+ * jobs (transaction_verify_order_one() in its transaction.c).
+ */
+static bool precedes_daemon(sd_bus *bus, struct members *m, const char *unit)
+{
+	char *queue = NULL;
+	size_t bytes = 0;
+	bool is_found = false;
+
+	if (argz_add(&queue, &bytes, unit))
+		abort();
+	for (size_t at = 0; !is_found && at < bytes; at += strlen(queue + at) + 1) {
+		char **later = query_related_units(bus, m, queue + at, "Unit.Before");
+
+		is_found = rf_bus_list_has(later, "ringfenced.service");
+		for (char **name = later; name && *name; name++) {
+			const char *queued = queue;
+
+			while (queued && strcmp(queued, *name))
+				queued = argz_next(queue, bytes, queued);
+			if (!queued && argz_add(&queue, &bytes, *name))
+				abort();
+		}
+		rf_bus_free_list(later);
+	}
+	free(queue);
+	return is_found;
+}
+
+/* A unit that precedes the daemon serves the host, so it belongs to a service only if listed.
+ */
+static void add_member(sd_bus *bus, struct members *m, const char *unit, bool is_job,
+		       bool is_listed)
+{
+	struct member new = {.is_job = is_job};
+
 	if (has_member(m, unit) || rf_unit_is_infrastructure(unit))
+		return;
+	new.precedes_daemon =
+		bus && !rf_unit_is_activator(unit) && precedes_daemon(bus, m, unit);
+	if (new.precedes_daemon && !is_listed)
 		return;
 	if (m->count == MEMBERS_MAX) {
 		m->is_complete = false;
 		return;
 	}
-	snprintf(m->member[m->count].unit, sizeof(m->member->unit), "%s", unit);
-	m->member[m->count++].is_job = is_job;
+	snprintf(new.unit, sizeof(new.unit), "%s", unit);
+	m->member[m->count++] = new;
 }
 
 /* A unit whose condition fails still starts the units that it wants, so they need a guard too.
@@ -72,31 +130,23 @@ static void add_member(struct members *m, const char *unit, bool is_job)
 static void add_related_units(sd_bus *bus, struct members *m, const struct member *owner)
 {
 	const bool is_job = owner->is_job || !fnmatch("*.timer", owner->unit, 0);
-	char *path = NULL, **related = NULL;
-	struct rf_bus_object o = {.bus = bus,
-				  .has_failed = sd_bus_path_encode(RF_SYSTEMD_PATH "/unit",
-								   owner->unit, &path) < 0};
+	char **related =
+		query_related_units(bus, m, owner->unit,
+				    rf_unit_is_activator(owner->unit) ? "Unit.Triggers" : NULL);
 
-	o.path = path;
-	if (path)
-		related = rf_unit_is_activator(owner->unit)
-				  ? rf_bus_get_list(&o, "Unit.Triggers")
-				  : rf_bus_get_members(&o);
 	for (char **unit = related; unit && *unit; unit++)
 		if (!fnmatch("*.service", *unit, 0))
-			add_member(m, *unit, is_job);
-	m->is_complete &= !o.has_failed;
+			add_member(bus, m, *unit, is_job, false);
 	rf_bus_free_list(related);
-	free(path);
 }
 
 static void find_members(struct update *u, const struct rf_service *s, struct members *m)
 {
 	m->is_complete = true;
 	for (unsigned i = 0; i < s->units; i++)
-		add_member(m, s->unit[i], false);
+		add_member(u->bus, m, s->unit[i], false, true);
 	for (unsigned i = 0; i < s->jobs; i++)
-		add_member(m, s->job[i], true);
+		add_member(u->bus, m, s->job[i], true, true);
 	for (unsigned i = 0; u->bus && m->is_complete && i < m->count; i++)
 		add_related_units(u->bus, m, &m->member[i]);
 	if (!m->is_complete)
@@ -129,9 +179,11 @@ static bool change_file(struct update *u, const char *path, const char *text)
 static void print_service_settings(FILE *f, const struct rf_service *s, const struct member *m,
 				   const struct rf_profiles *profiles)
 {
-	fputs("# At a shutdown, the unit stops while the daemon still provides the storage.\n"
-	      "After=ringfenced-services.target\n",
-	      f);
+	if (!m->precedes_daemon)
+		fputs("# At a shutdown, the unit stops while the daemon still provides the "
+		      "storage.\n"
+		      "After=ringfenced-services.target\n",
+		      f);
 	for (unsigned i = 0; i < s->mounts; i++)
 		fprintf(f, "%s%s\n", &MOUNT_SETTING[1], s->mount[i].path);
 	for (unsigned i = 0; i < s->binds; i++)

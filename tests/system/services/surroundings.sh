@@ -141,6 +141,20 @@ runs_only_on_leader() {
 	each 'test ! -e /run/job-has-run'
 }
 
+# Like rpc-svcgssd.service, the helper belongs to the unit, and precedes a target that precedes the daemon.
+early_units() {
+	local early=([Unit] DefaultDependencies=no Before=client.target)
+	unit client.target [Unit] Before=remote-fs-pre.target
+	unit helper.service "${early[@]}" PartOf=server.service [Service] 'ExecStart=sleep infinity'
+	unit listed.service "${early[@]}" [Service] 'ExecStart=sleep infinity'
+	unit server.service [Unit] 'Wants=helper.service client.target' [Service] 'ExecStart=sleep infinity'
+	setup 0 'runs there' service data --mount /srv/data --unit server --unit listed
+	each 'systemctl show -P After server | grep ringfenced-services.target
+		test -e /etc/systemd/system/listed.service.d/ringfence-data.conf
+		! systemctl show -P After helper listed | grep ringfenced-services.target'
+	remove
+}
+
 dependent_units() {
 	local enable=([Install] WantedBy=multi-user.target) timer=([Timer] OnCalendar=2100-01-01 [Install] WantedBy=timers.target)
 	unit web.service [Unit] Requires=app.service After=app.service [Service] 'ExecStart=sleep infinity' "${enable[@]}"
@@ -192,8 +206,8 @@ for n in 1 2; do
 	hosts_serve_commands $n machine$n
 done
 unit app.service [Service] 'ExecStart=sleep infinity'
-for step in foreign_mounts unsuitable_lun detached_unit owner_and_older_kernel data_elsewhere dependent_units later_changes \
-	missed_setup; do
+for step in foreign_mounts unsuitable_lun detached_unit owner_and_older_kernel data_elsewhere early_units dependent_units \
+	later_changes missed_setup; do
 	$step
 	say "$SECONDS s: $step"
 done
