@@ -303,7 +303,8 @@ def full() -> None:
     host.attempt("cd /var/lib/mysql; fallocate -l $(($(df -k --output=avail . | tail -n 1) - 4096))K ballast; "
                  "cat /dev/zero >>ballast")
     wait_for_status(host, "full")
-    host.run("rm /var/lib/mysql/ballast")
+    # Without the sync, the file would return if the next step freezes this host.
+    host.run("rm /var/lib/mysql/ballast && sync -f /var/lib/mysql")
     settle()
     require(find_host("db") is host, "The full filesystem has moved the database.")
 
