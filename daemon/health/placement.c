@@ -191,6 +191,12 @@ static void on_placement_timer(struct rf_timer *t, uint64_t now_ns)
 	rf_loop_set_timer(d->loop, t, now_ns + INTERVAL_NS);
 }
 
+void rf_placement_update_soon(struct daemon *d)
+{
+	if (placement_timer.fire)
+		rf_loop_set_timer(d->loop, &placement_timer, rf_loop_clock_ns());
+}
+
 void rf_placement_attach(struct daemon *d)
 {
 	placement_timer = (struct rf_timer){.fire = on_placement_timer, .owner = d};

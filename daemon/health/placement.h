@@ -10,5 +10,7 @@ struct daemon;
 
 /* Start to update the placement once per second. */
 void rf_placement_attach(struct daemon *daemon);
+/* Applies a changed rule at once, so that the next election already follows it. */
+void rf_placement_update_soon(struct daemon *daemon);
 
 #endif

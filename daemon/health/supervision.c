@@ -13,6 +13,7 @@
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/format/utf8.h"
 #include "daemon/service/definition.h"
+#include "placement.h"
 #include "service_view.h"
 #include "supervision.h"
 
@@ -263,6 +264,8 @@ uint32_t rf_supervision_on_report(void *daemon, uint32_t volume,
 	s->missed_rounds = 0;
 	if (r.epoch == m->epoch && r.state > RF_RUN_STANDBY)
 		s->taken_up_ns = s->reported_ns;
+	if (strcmp(s->report.prefer, r.prefer) || strcmp(s->report.apart, r.apart))
+		rf_placement_update_soon(d);
 	if (memcmp(&s->report, &r, sizeof(r))) {
 		s->report = r;
 		/* The next report may already follow, so a timer could miss this state. */
