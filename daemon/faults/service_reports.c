@@ -147,6 +147,7 @@ void rf_service_report_store(const struct area_state *p, uint32_t from,
 		s->view_ns = rf_loop_clock_ns();
 		decode_view(&s->view, in, s->view_ns);
 		s->view.node = from;
+		rf_service_remember_view(s);
 	}
 }
 

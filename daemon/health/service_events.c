@@ -54,6 +54,17 @@ static void log_service_change(const struct volume_state *m, const struct rf_ser
 	       e.text, c->outage_ms, text);
 }
 
+/* The end of a failure is never "requested", so that a hook which ignores requests reports it. */
+static const char *get_change_cause(const struct rf_local_service *s)
+{
+	if (s->view.problem)
+		return rf_problem_types[s->view.problem].name;
+	if (s->view.state == RF_RUN_RUNNING)
+		return s->is_outage_planned && !s->has_failed_since_run ? "requested" : "none";
+	return s->is_outage_planned || s->view.state == RF_RUN_STOPPED ? "requested"
+								       : "leader-change";
+}
+
 void rf_announce_service_change(struct volume_state *m, const struct rf_local_service *s,
 				const struct rf_service_view *old)
 {
@@ -64,10 +75,7 @@ void rf_announce_service_change(struct volume_state *m, const struct rf_local_se
 		.service = s->report.name,
 		.state = rf_run_state_types[v->state].name,
 		.previous_state = rf_run_state_types[old->state].name,
-		.cause = v->problem ? rf_problem_types[v->problem].name
-			 : s->is_outage_planned || v->state == RF_RUN_STOPPED ? "requested"
-			 : v->state == RF_RUN_RUNNING                         ? "none"
-									      : "leader-change",
+		.cause = get_change_cause(s),
 		.user = v->user};
 
 	if (v->state == RF_RUN_RUNNING && old->is_planned)

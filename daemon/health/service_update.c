@@ -101,6 +101,7 @@ static void update_leader_view(struct volume_state *m, struct rf_local_service *
 	/* A restarted daemon must not announce what its predecessor has announced. */
 	if (has_changed && (old.state || m->is_service_down || !rf_service_is_settled(&v)))
 		rf_announce_service_change(m, s, &old);
+	rf_service_remember_view(s);
 }
 
 static void update_own_finding(struct volume_state *m, struct rf_local_service *s,

@@ -62,6 +62,7 @@ struct rf_local_service {
 	bool wants_move;
 	bool is_outage_planned; /* A request has begun the outage, and nothing has failed since.
 				 */
+	bool has_failed_since_run; /* The service has failed on some host since it last ran. */
 	/* The serial of the last request in this epoch, and the time of that request; 0 = none.
 	 */
 	uint64_t request_serial, request_ns;
@@ -92,6 +93,15 @@ static inline bool rf_service_is_settled(const struct rf_service_view *v)
 static inline bool rf_service_has_failed(const struct rf_service_view *v)
 {
 	return v->problem && v->problem != RF_PROBLEM_PACKAGE;
+}
+
+/* Updates what outlasts a view. Call it after each change of s->view. */
+static inline void rf_service_remember_view(struct rf_local_service *s)
+{
+	if (rf_service_has_failed(&s->view))
+		s->has_failed_since_run = true;
+	else if (s->view.state == RF_RUN_RUNNING)
+		s->has_failed_since_run = false;
 }
 
 static inline bool rf_finding_is_from_rehearsal(enum rf_run_finding f)

@@ -54,6 +54,16 @@ expect "the log has the failure" lab_has_logged 1 'service-change volume=vol0 se
 expect "the failure is counted" has_metric 1 'ringfence_service_failures_total{volume="vol0",service="db"} 1'
 must 10 "the history has the failure" eval 'tool 2 history --config "$LAB/node2.conf" | grep -q "db .*failed .*The cause"'
 
+say "The end of a failure is reported as such, even if a request ends it."
+: >"$LAB/events"
+lab_report 1 db $LAB_FAILED problem=2
+must 10 "the failure is reported" lab_has_event '^a service-change db failed exited'
+expect_exit 0 tool 2 stop db
+lab_report 1 db
+SUDO_USER=ann expect_exit 0 tool 2 start db
+must 10 "its end is reported" lab_has_event '^a service-change db running none user=ann '
+await_protected a
+
 say "A restart of the daemon is no change, even after a request."
 expect_exit 0 tool 2 stop db
 SUDO_USER=ann expect_exit 0 tool 2 start db

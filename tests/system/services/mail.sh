@@ -44,5 +44,13 @@ on_leader 'systemctl stop app'
 must 20 "the failure is delivered" has_mail "^Subject: ringfence on machine$HOST: data is DOWN \(unit-stopped\)"
 expect "the mail has the remedy" on "$HOST" sh -c 'grep -q "ringfence start data" /var/mail/*'
 on_leader 'ringfence start data'
-must 20 "the end of the failure is delivered" has_mail "^Subject: ringfence on machine$HOST: vol0 has recovered"
-expect "one failure is one mail: $(list_subjects)" [ "$(list_subjects | wc -l)" = 2 ]
+must 20 "the end of the failure is delivered" has_mail "^Subject: ringfence on machine$HOST: data runs again"
+# A failure that lasts is also a fault of the volume, whose end has its own mail.
+never 3 "the failure or its end has sent a further mail" eval '[ "$(list_subjects | grep -vc "vol0 has recovered")" != 2 ]'
+
+on_leader 'systemctl stop app'
+must 60 "the volume is degraded" on "$HOST" sh -c 'journalctl -u ringfenced | grep cause=service-fails | tail -n 1 | grep degraded'
+on_leader 'ringfence start data'
+must 20 "the end of the fault is delivered" has_mail "^Subject: ringfence on machine$HOST: vol0 has recovered"
+must 20 "each failure has an end" eval '[ "$(list_subjects | grep -c "data runs again")" = 2 ]'
+expect "one failure is one mail: $(list_subjects)" [ "$(list_subjects | grep -c 'DOWN\|degraded')" = 2 ]
