@@ -26,7 +26,8 @@ static bool is_vote_for_other_node(const struct area_state *p, const uint8_t *me
 
 /*
  * Returns true for a command that the replay window may not cover. A command is valid for a
- * whole epoch, but the window is empty after a restart, and is reset for a former incarnation.
+ * whole epoch, but only the window of a sender whose heartbeat was accepted is never reset.
+ * request_clock.h covers the datagrams that precede the start of this daemon.
  */
 static bool is_unverified_command(const struct area_state *p, const struct rf_datagram_info *u,
 				  const uint8_t *message)

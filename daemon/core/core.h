@@ -675,6 +675,7 @@ struct rf_core_peer {
 	uint64_t net_ns, disk_ns;
 	/* This run of the daemon has accepted a network heartbeat of that incarnation. */
 	bool has_sent_heartbeat;
+	uint64_t clock_ns; /* The clock in that heartbeat, or the current one of this node. */
 	/* The node has stopped sending heartbeats without leaving cleanly. */
 	bool lost;
 	/*

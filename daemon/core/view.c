@@ -153,6 +153,7 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 		.seq = me ? c->slot.seq : p->seq,
 		.net_ns = me ? c->now : p->heard_ns,
 		.has_sent_heartbeat = p->clock_at_ns,
+		.clock_ns = me ? rf_heartbeat_clock(c) : p->clock_ns,
 		.disk_ns = me ? c->now : p->progress_ns,
 		.unshared_incarnation =
 			c->sharing.node[node].rounds ? c->sharing.node[node].incarnation : 0,

@@ -11,6 +11,7 @@
 #include "daemon/lib/format/utf8.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/lib/sys/errmsg.h"
+#include "daemon/node/request_clock.h"
 #include "leader_state.h"
 #include "service_records.h"
 
@@ -141,6 +142,7 @@ uint32_t rf_service_request_serve(struct daemon *d, uint32_t volume, uint64_t ep
 	if (r && r->code != RF_EXIT_TIMED_OUT && r->code != RF_EXIT_LEASE_LOST)
 		return answer(text, r->code, "%s", r->text);
 	w.receiver = (uint8_t)v.owner;
+	w.echo_ns = put64(rf_request_get_echo(m->area_state, v.owner));
 	send(m->area_state, (const uint8_t *)&w, sizeof(w));
 	return answer(text, r ? r->code : RF_EXIT_TIMED_OUT, "%s", r ? r->text : "");
 }
@@ -160,7 +162,8 @@ bool rf_service_request_receive(struct area_state *p, const struct rf_datagram_i
 		return false;
 	volume = p->config_index[rf_get16(w.volume)];
 	if (w.receiver != p->daemon->config.node || volume == UINT32_MAX || !p->joined ||
-	    p->resuming || p->halted)
+	    p->resuming || p->halted ||
+	    (!w.is_reply && !rf_request_is_fresh(p, rf_get64(w.echo_ns))))
 		return true;
 	if (!w.is_reply) {
 		w.code = (uint8_t)serve_request_as_owner(p->daemon, volume, rf_get64(w.epoch),

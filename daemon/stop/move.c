@@ -7,6 +7,7 @@
 #include "daemon/lib/format/utf8.h"
 #include "daemon/lib/sys/errmsg.h"
 #include "daemon/node/handover.h"
+#include "daemon/node/request_clock.h"
 #include "move.h"
 #include "sequence.h"
 
@@ -76,6 +77,7 @@ uint32_t rf_move_serve(struct daemon *d, uint32_t volume, const struct rf_ctl_re
 		return rf_errmsg(text, RF_CTL_TEXT_BYTES, f->code, "%s", f->text);
 	}
 	request.receiver = (uint8_t)f->owner;
+	request.echo_ns = put64(rf_request_get_echo(m->area_state, f->owner));
 	send(m->area_state, (const uint8_t *)&request, sizeof(request));
 	strcpy(text, f->has_reply ? f->text : "");
 	f->has_reply = false;
@@ -96,7 +98,8 @@ bool rf_move_receive(struct area_state *p, const struct rf_datagram_info *from,
 		return false;
 	volume = p->config_index[rf_get16(w.volume)];
 	if (w.receiver != p->daemon->config.node || volume == UINT32_MAX || !p->joined ||
-	    p->resuming || p->halted)
+	    p->resuming || p->halted ||
+	    (!w.is_reply && !rf_request_is_fresh(p, rf_get64(w.echo_ns))))
 		return true;
 	if (!w.is_reply) {
 		w.code = (uint8_t)serve_move_as_owner(p->daemon, volume, rf_get64(w.epoch),

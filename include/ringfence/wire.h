@@ -316,6 +316,7 @@ struct rf_wire_move {
 	__u8 code; /* In a reply, this field and `text` hold the result of RF_CTL_MOVE. */
 	__u8 zero;
 	__le64 epoch;
+	__le64 echo_ns; /* In a request, the clock in the receiver's last heartbeat. */
 	char text[200];
 } __attribute__((packed));
 
@@ -330,6 +331,7 @@ struct rf_wire_service_request {
 	__le16 volume;
 	__le16 zero;
 	__le64 epoch;
+	__le64 echo_ns; /* In a request, the clock in the receiver's last heartbeat. */
 	struct rf_service_request request;
 	char text[200];
 } __attribute__((packed));
@@ -347,8 +349,8 @@ static_assert(sizeof(struct rf_wire_condition) == 40, "condition");
 static_assert(sizeof(struct rf_wire_report) <= RF_MESSAGE_BYTES, "report");
 static_assert(sizeof(struct rf_wire_presence) <= sizeof(struct rf_wire_report), "presence");
 static_assert(sizeof(struct rf_wire_service) == 853, "service");
-static_assert(sizeof(struct rf_wire_move) == 216, "move");
-static_assert(sizeof(struct rf_wire_service_request) == 522, "service request");
+static_assert(sizeof(struct rf_wire_move) == 224, "move");
+static_assert(sizeof(struct rf_wire_service_request) == 530, "service request");
 static_assert(sizeof(struct rf_wire_envelope) == 48, "envelope");
 static_assert(sizeof(struct rf_wire_entry) == 12, "entry");
 static_assert(sizeof(struct rf_wire_heartbeat) == 60, "heartbeat");

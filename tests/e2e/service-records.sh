@@ -80,12 +80,12 @@ expect_exit 0 rf change --yes --nodes 3 "$LAB_AREA"
 expect_only_db_stopped 2
 expect_exit 0 rf verify "$LAB_AREA"
 
-say "A request that the network delivers again after restarts of both daemons has no effect."
+say "A request that the network delivers again after a restart of one or both daemons has no effect."
 in_node 1 python3 - "$LAB/request" <<-'END' &
 	import socket, sys
 	port = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(0x800))
 	datagram = open(sys.argv[1], "wb")
-	while len(packet := port.recv(2000)) != 614 or packet[15] != 2:
+	while len(packet := port.recv(2000)) != 622 or packet[15] != 2:
 	    pass
 	datagram.write(packet[28:])
 	datagram.close()
@@ -95,6 +95,10 @@ must 5 "the capture begins" test -e "$LAB/request"
 expect_exit 0 ask 2 start db
 must 5 "the request is captured" test -s "$LAB/request"
 expect_exit 0 ask 1 stop db
+restart_daemon USR2 1
+must 5 "the leader accepts requests again" ask 2 stop db
+in_node 2 bash -c 'cat >/dev/udp/10.99.0.1/7411' <"$LAB/request"
+expect_only_db_stopped 2
 lab_stop_node 2
 follow 2
 restart_daemon USR2 1
