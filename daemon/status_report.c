@@ -119,6 +119,26 @@ static void describe_worst_fault(struct rf_volume_facts *f, const struct daemon 
 	snprintf(f->trouble, sizeof(f->trouble), "%.*s", (int)sizeof(f->trouble) - 1, a.text);
 }
 
+/* A command that polls the status needs the cause even if the failure has already ended. */
+static void describe_last_failure(struct rf_service_facts *f, const struct volume_state *m,
+				  const struct rf_service_view *v)
+{
+	struct rf_core_peer peer;
+
+	if (!v->problem)
+		return;
+	f->failure_epoch = v->epoch;
+	f->failure_node = v->node;
+	rf_core_peer(rf_node_core(m->area_state->node), v->node, &peer);
+	if (*v->text)
+		strcpy(f->failure, v->text);
+	else
+		rf_describe_problem(
+			f->failure, sizeof(f->failure),
+			&(struct rf_service_subject){f->report->name, f->volume, peer.host},
+			v->problem, "");
+}
+
 static void send_service(struct rf_value_writer *w, const struct volume_state *m,
 			 const struct rf_local_service *s)
 {
@@ -145,6 +165,7 @@ static void send_service(struct rf_value_writer *w, const struct volume_state *m
 	if (v->node && v->node == m->leader)
 		rf_core_peer(rf_node_core(m->area_state->node), v->node, &leader);
 	f.host = leader.host;
+	describe_last_failure(&f, m, &s->last_failure);
 	rf_get_service_verdict(&f.verdict, m, s);
 	rf_status_send_service(w, &f);
 }

@@ -75,6 +75,9 @@ struct rf_service_facts {
 	enum rf_wanted wanted;
 	uint64_t serial, since_unix_ns;
 	const char *host, *user, *text;
+	uint64_t failure_epoch; /* These facts describe the last failure on any leader. */
+	uint32_t failure_node;
+	char failure[RF_SUPERVISE_TEXT_BYTES];
 };
 
 struct rf_node_facts {

@@ -69,6 +69,7 @@ struct rf_local_service {
 	uint64_t failures; /* The number of outages with a problem on this host. */
 
 	struct rf_service_view view;
+	struct rf_service_view last_failure; /* The last view with a failure, or all zero. */
 	/* The findings of this host and of one peer. */
 	struct rf_service_finding finding, peer_finding;
 	uint64_t finding_since_ns;
@@ -98,10 +99,12 @@ static inline bool rf_service_has_failed(const struct rf_service_view *v)
 /* Updates what outlasts a view. Call it after each change of s->view. */
 static inline void rf_service_remember_view(struct rf_local_service *s)
 {
-	if (rf_service_has_failed(&s->view))
+	if (rf_service_has_failed(&s->view)) {
+		s->last_failure = s->view;
 		s->has_failed_since_run = true;
-	else if (s->view.state == RF_RUN_RUNNING)
+	} else if (s->view.state == RF_RUN_RUNNING) {
 		s->has_failed_since_run = false;
+	}
 }
 
 static inline bool rf_finding_is_from_rehearsal(enum rf_run_finding f)

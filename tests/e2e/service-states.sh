@@ -102,17 +102,12 @@ lab_await_verdict '^OK: web was stopped by'
 expect_exit 0 tool 1 start web
 
 say "A failed move returns the service, even beyond handovers-per-hour."
+lab_report 1 db $LAB_FAILED problem=1 flags=1
 for _ in 1 2 3 4; do
-	lab_report 1 db $LAB_FAILED problem=1
 	expect_exit 0 tool 1 resume
 	: >"$LAB/events"
-	tool 2 move db --to a >"$LAB/move" 2>&1 &
-	# The command polls the status, so it names only the cause of a failure that lasts.
-	lab_await_verdict 'db failed to start on a'
-	lab_hold_fault 0.5
-	lab_report 1 db $LAB_FAILED problem=1 flags=1
-	expect_exit 1 wait $!
-	expect "the move lacks the cause: $(cat "$LAB/move")" grep -q 'db did not start on a, and now runs on b\. The cause\.' "$LAB/move"
+	expect_exit 1 tool 2 move db --to a
+	expect_output 'db did not start on a, and now runs on b\. The cause\.'
 	must 10 "the outage is reported" lab_has_event '^b service-change db running'
 done
 lab_report 1 db

@@ -189,6 +189,9 @@ static void decode_service(struct status_service *s, const struct status_object 
 	s->problem = get_number(o, "run_problem") % RF_PROBLEMS;
 	s->wanted = (enum rf_wanted)get_number(o, "run_wanted");
 	s->serial = get_number(o, "serial");
+	s->failure_epoch = get_number(o, "failure_epoch");
+	s->failure_node = (uint32_t)get_number(o, "failure_node");
+	COPY_TEXT(s->failure, o, "failure");
 }
 
 static void decode_node(struct status_node *n, const struct status_object *o)

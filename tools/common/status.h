@@ -67,6 +67,10 @@ struct status_service {
 	enum rf_wanted wanted;
 	uint64_t serial; /* The last request that the state reflects; 0 = none. */
 	char detail[RF_SUPERVISE_TEXT_BYTES];
+	/* The last failure that the daemon has seen, even if it has ended. Epoch 0 = none. */
+	uint64_t failure_epoch;
+	uint32_t failure_node;
+	char failure[RF_SUPERVISE_TEXT_BYTES];
 };
 
 struct status_node {

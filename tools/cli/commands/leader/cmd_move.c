@@ -58,7 +58,8 @@ struct move_plan {
 	enum { STOP_UNKNOWN, STOP_CLEAN, STOP_UNCLEAN } stop_result;
 	bool is_verified;  /* The command has seen the services run. */
 	bool is_stopped;   /* All services are stopped on purpose. */
-	char failure[640]; /* The last problem of a service on the next leader, or "". */
+	/* The last failure of a service on the next leader, or "". */
+	char failure[RF_SUPERVISE_TEXT_BYTES];
 };
 
 static struct rf_config move_config;
@@ -210,7 +211,33 @@ static int request_stop(struct move_plan *p)
 	return rc;
 }
 
-static int await_next_leader(const struct move_plan *p)
+/* Stores the failure of a service on the next leader. Returns true while a leader retries. */
+static bool follow_failure(struct move_plan *p, const struct control_status *s)
+{
+	bool is_retrying = false;
+
+	for (const struct status_service *v = s->service; v < s->service + s->services; v++) {
+		if (strcmp(v->volume, p->volume.name))
+			continue;
+		is_retrying |= v->problem && v->state != RF_RUN_FAILED;
+		if (v->failure_epoch > p->volume.epoch && v->failure_node == p->to.node)
+			strcpy(p->failure, v->failure);
+	}
+	return is_retrying;
+}
+
+/* Returns true if the next leader has failed to start a service and has passed the volume on. */
+static bool has_start_failed(struct move_plan *p)
+{
+	struct control_status s = {0};
+
+	if (!control_volume_status(p->volume.name, &s))
+		follow_failure(p, &s);
+	control_status_free(&s);
+	return *p->failure;
+}
+
+static int await_next_leader(struct move_plan *p)
 {
 	struct progress progress = progress_begin(0);
 	struct status_volume row;
@@ -227,31 +254,13 @@ static int await_next_leader(const struct move_plan *p)
 				"Run `ringfence status` to see why.",
 				p->from.name, p->volume.name);
 	}
-	if (rc || row.owner == p->to.node)
+	if (rc || row.owner == p->to.node || (!step && has_start_failed(p)))
 		return rc;
 	return fail(
 		RF_EXIT_AGAIN,
 		"%s has released %s, but %s became the leader instead of %s. Run `ringfence "
 		"status`.",
 		p->from.name, p->volume.name, row.owner_host, p->to.name);
-}
-
-/* Stores the problem of a service on the next leader. Returns true while that host retries. */
-static bool follow_failure(struct move_plan *p, const struct control_status *s)
-{
-	bool is_retrying = false;
-
-	for (const struct status_service *v = s->service; v < s->service + s->services; v++) {
-		if (strcmp(v->volume, p->volume.name) || !v->problem)
-			continue;
-		is_retrying |= v->state != RF_RUN_FAILED;
-		if (s->volume->owner == p->to.node)
-			snprintf(p->failure, sizeof(p->failure), "%s",
-				 *v->detail ? v->detail
-					    : status_find_value(v->object, "protection_text")
-						      ->text);
-	}
-	return is_retrying;
 }
 
 /*
