@@ -198,6 +198,8 @@ removal() {
 	run "$OTHER" 1 'No host was changed' setup --remove data
 	expect_exit 0 on "$HOST" systemctl stop ringfence-data.target
 	run "$OTHER" 0 "removed on ${names[HOST]}" setup --remove data
+	expect "the removal warns: $(cat "$LAB/out")" eval '! grep -q "Warning\|Nothing was changed" "$LAB/out"'
+	expect_exit 0 on "$HOST" sh -c 'ringfence history | grep "data .*start.*removed"'
 	run "$HOST" 105 'any host' setup --remove data
 }
 

@@ -87,7 +87,7 @@ static int run_step(const struct setup *s, uint32_t i, bool is_check,
 		.timeout_ms = is_check ? CHECK_TIMEOUT_MS : HOST_NO_TIMEOUT,
 		.activity = is_check ? NULL : "",
 		/* The user sees the progress of a copy and of a start. */
-		.captures_errors = is_check || !host->is_local};
+		.captures_errors = is_check || !host->is_local || s->former_volume};
 	unsigned count = 6;
 	int status;
 
@@ -373,22 +373,44 @@ static int change_hosts(const struct setup *s, struct json_object *doc)
 	return first_rc ?: rc;
 }
 
-static bool is_service_stopped(const struct setup *s)
+/* Returns a host whose daemon knows that the service is stopped, preferably the leader, or -1. */
+static int find_host_with_stop(void)
 {
-	for (uint32_t i = 0; s->is_installed && i < hosts.count; i++)
-		if (json_row_flag(check[i].json, "stopped"))
-			return true;
-	return false;
+	int found = -1;
+
+	for (uint32_t i = 0; i < hosts.count; i++)
+		if (json_row_flag(check[i].json, "stopped") &&
+		    (found < 0 || json_row_flag(check[i].json, "leader")))
+			found = (int)i;
+	return found;
+}
+
+/* Host `i` passes the request on, because the daemon of this host may be stopped. */
+static void delete_stop_record(struct setup *s, uint32_t i, const char *volume)
+{
+	struct host_output output;
+
+	s->former_volume = volume;
+	/* --quiet must not hide this warning. */
+	if (run_step(s, i, false, &output))
+		fail(0,
+		     "Warning: Failed to delete the record that service %s is stopped. A later "
+		     "service with this name on volume %s stays stopped until `ringfence "
+		     "start`.",
+		     s->name, volume);
+	s->former_volume = nullptr;
+	host_output_free(&output);
 }
 
 /*
  * The record of a stop belongs to a volume. It must follow the service to another volume, and a
  * later service with this name must not inherit it.
  */
-static int change_hosts_and_stop(const struct setup *s, struct json_object *doc)
+static int change_hosts_and_stop(struct setup *s, struct json_object *doc)
 {
-	const bool leaves = is_service_stopped(s) &&
-			    (s->is_removal || strcmp(s->installed.volume, s->wanted.volume));
+	const int i = find_host_with_stop();
+	const char *volume = i < 0 ? "" : json_row_text(check[i].json, "previous_volume");
+	const bool leaves = *volume && (s->is_removal || strcmp(volume, s->wanted.volume));
 	struct service_receipt receipt;
 	int rc = 0;
 
@@ -396,10 +418,9 @@ static int change_hosts_and_stop(const struct setup *s, struct json_object *doc)
 		rc = service_request_record(s->wanted.volume, s->name, RF_ACTION_UNMOUNT,
 					    "changed volume", &receipt);
 	rc = rc ?: change_hosts(s, doc);
-	if (rc || !leaves || is_alone(s))
-		return rc;
-	return service_request_record(s->installed.volume, s->name, RF_ACTION_START, "removed",
-				      &receipt);
+	if (!rc && leaves && !is_alone(s))
+		delete_stop_record(s, (uint32_t)i, volume);
+	return rc;
 }
 
 static void print_advice(const struct setup *s, struct json_object *doc)

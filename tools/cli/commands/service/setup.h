@@ -24,6 +24,8 @@ struct setup {
 	bool copies, copies_links, replaces_local, may_restart, drops_mount, skips_start;
 	bool is_forced, is_removal;
 	bool is_local, is_check_only, is_step;
+	/* If set, the step only deletes the record of the service's stop on this volume. */
+	const char *former_volume;
 	bool resets;      /* The keys that no option sets return to their defaults. */
 	bool is_verbatim; /* The text is given, so the surveys add nothing to it. */
 	/* If set, judges the version that is in force on each host. Returns an exit code. */

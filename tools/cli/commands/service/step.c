@@ -15,6 +15,7 @@
 #include "originals.h"
 #include "tools/cli/lib/hosts/operation.h"
 #include "tools/cli/lib/service/await.h"
+#include "tools/cli/lib/service/request.h"
 #include "tools/common/control_client.h"
 
 #define FLAG(name) {#name, offsetof(struct setup, name)}
@@ -35,6 +36,7 @@ struct json_object *setup_write_request(const struct setup *s, const char *previ
 	out_text(request, "text", s->text);
 	out_text(request, "previous", previous);
 	out_text(request, "mkfs", s->mkfs);
+	out_text(request, "former_volume", s->former_volume);
 	out_int(request, "oldest_kernel", s->oldest_kernel);
 	json_object_object_add(request, "owners", json_object_get(s->owners));
 	return request;
@@ -63,6 +65,7 @@ static int compare_with_check(const struct setup *s, struct json_object *request
 	char *text = s->is_installed ? rf_service_format(&s->installed) : nullptr;
 
 	out_text(doc, "previous", text);
+	out_text(doc, "previous_volume", s->installed.volume);
 	free(text);
 	if (s->is_check_only ||
 	    !strcmp(json_row_text(doc, "previous"), json_row_text(request, "previous")) ||
@@ -85,6 +88,10 @@ static int read_request(struct setup *s, struct json_object *doc)
 		*((bool *)s + flags[i].offset) = json_row_flag(request, flags[i].key);
 	s->text = check_alloc(strdup(json_row_text(request, "text")));
 	s->mkfs = *json_row_text(request, "mkfs") ? json_row_text(request, "mkfs") : NULL;
+	if (*json_row_text(request, "former_volume")) {
+		s->former_volume = json_row_text(request, "former_volume");
+		return 0;
+	}
 	s->oldest_kernel = (unsigned)json_row_number(request, "oldest_kernel");
 	s->owners = json_object_object_get(request, "owners");
 	rc = (s->is_check_only ? 0 : lock_service(s)) ?: setup_load_installed(s) ?: compare_with_check(s, request, doc);
@@ -309,10 +316,22 @@ static int change_this_host(struct setup *s, struct setup_outcome *outcome)
 	return rc;
 }
 
+static int check_or_change_host(struct setup *s, struct json_object *doc,
+				struct setup_outcome *outcome)
+{
+	int rc = observe_host(s, outcome);
+
+	if (!rc && s->is_check_only)
+		rc = check_host(s, doc);
+	out_note_change(!rc && would_change(s, outcome));
+	return rc || s->is_check_only ? rc : change_this_host(s, outcome);
+}
+
 int setup_run_step(struct setup *s)
 {
 	struct json_object *doc = out_doc();
 	struct setup_outcome outcome = {0};
+	struct service_receipt receipt;
 	int rc;
 
 	if (geteuid())
@@ -324,12 +343,12 @@ int setup_run_step(struct setup *s)
 			  "restart ringfenced`, which converts it, and repeat the command.",
 			  s->name);
 	else
-		rc = read_request(s, doc) ?: observe_host(s, &outcome);
-	if (!rc && s->is_check_only)
-		rc = check_host(s, doc);
-	out_note_change(!rc && would_change(s, &outcome));
-	if (!rc && !s->is_check_only)
-		rc = change_this_host(s, &outcome);
+		rc = read_request(s, doc);
+	if (!rc && s->former_volume)
+		rc = service_request_record(s->former_volume, s->name, RF_ACTION_START,
+					    "removed", &receipt);
+	else if (!rc)
+		rc = check_or_change_host(s, doc, &outcome);
 	out_bool(doc, "leader", outcome.is_leader);
 	out_bool(doc, "installed", outcome.is_installed);
 	out_bool(doc, "running", outcome.is_running);
