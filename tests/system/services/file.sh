@@ -116,6 +116,9 @@ expect_exit 0 on "$HOST" grep ^unti "$(grep -o '/tmp/ringfence-[^ :]*\.conf' "$L
 expect_exit 0 on "$HOST" ringfence service set web check-failures=4 --local
 must 30 "the status reports the difference" status_says "$OTHER" 'differ'
 refused 107 'has another version' set web restarts=3
+expect_exit 107 on "$OTHER" ringfence setup service web --set restarts=3
+expect_output 'has another version of service web, which differs in the key check-failures\. No host was changed'
+expect_exit 0 on "$OTHER" ringfence setup service web --set check-failures=5 --check
 expect_exit 0 on "$HOST" ringfence service apply $file
 expect_same_files
 await_protection

@@ -184,14 +184,7 @@ static int check_other_copy(const struct setup *s, const struct host *host,
 		(!apply_assignments(&text, error) && has_settings(text, &s->wanted));
 
 	free(text);
-	if (is_compatible)
-		return 0;
-	return fail(RF_EXIT_UNSAFE,
-		    "%s has another version of service %s. No host was changed. "
-		    "Compare `ringfence service show %s` on both hosts, and run "
-		    "`ringfence service apply " RF_SERVICES_DIR
-		    "/%s.conf` on the host with the right one.",
-		    host->name, s->name, s->name, s->name);
+	return is_compatible ? 0 : setup_fail_other_version(s, host, nullptr);
 }
 
 static int parse_text(struct rf_service *s, const char *text, const char *origin)

@@ -172,6 +172,22 @@ static int load_installed(void)
 	return setup_fetch_installed(&setup);
 }
 
+/* Maps each key that an option sets to its values. */
+static struct json_object *given_keys;
+
+/* The draft keeps the keys of this host's copy, which would undo a change that it has missed. */
+static int check_other_version(const struct setup *s, const struct host *host, const char *text)
+{
+	char error[RF_SERVICE_ERROR_BYTES];
+	struct rf_service other;
+	const char *key;
+
+	if (rf_service_parse(&other, text, strlen(text), host->name, error))
+		return setup_fail_other_version(s, host, nullptr);
+	key = setup_find_missed_change(s, given_keys, &other);
+	return key ? setup_fail_other_version(s, host, key) : 0;
+}
+
 static int draft_service(struct json_object *options)
 {
 	struct setup *s = &setup;
@@ -190,6 +206,8 @@ static int draft_service(struct json_object *options)
 	rc = rc ?: setup_end_draft(s);
 	if (!rc && !json_object_object_get(options, "gateway"))
 		rc = setup_add_gateways(s) ?: setup_end_draft(s);
+	given_keys = options;
+	s->check_previous = s->is_installed ? check_other_version : nullptr;
 	/* Without `hosts`, the other hosts do not have the service yet. */
 	s->skips_start |= !s->config.hosts && !s->mkfs && !s->copies && !s->may_restart;
 	return rc;

@@ -211,6 +211,17 @@ static bool is_data_on_volume(const struct setup *s)
 	return is_in_use && !originals_await_any_copy(s);
 }
 
+int setup_fail_other_version(const struct setup *s, const struct host *host, const char *key)
+{
+	return fail(RF_EXIT_UNSAFE,
+		    "%s has another version of service %s%s%s. No host was changed. "
+		    "Compare `ringfence service show %s` on both hosts, and run "
+		    "`ringfence service apply " RF_SERVICES_DIR
+		    "/%s.conf` on the host with the right one.",
+		    host->name, s->name, key ? ", which differs in the key " : "", key ?: "",
+		    s->name, s->name);
+}
+
 static int examine_hosts(struct setup *s, bool keeps_ids)
 {
 	int rc = 0;

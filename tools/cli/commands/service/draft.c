@@ -177,15 +177,47 @@ static bool has_all_values(const struct service_key *k, const struct rf_service 
 }
 
 /* The hosts find the units in different orders, and only these two lists depend on theirs. */
-static bool is_key_changed(const struct service_key *k, const struct setup *s)
+static bool has_other_values(const struct service_key *k, const struct rf_service *a,
+			     const struct rf_service *b)
 {
 	char before[VALUES_BYTES], after[VALUES_BYTES];
 
 	if (!strcmp(k->name, "prefer") || !strcmp(k->name, "interface"))
-		return strcmp(format_values(k, &s->installed, before),
-			      format_values(k, &s->wanted, after));
-	return !has_all_values(k, &s->installed, &s->wanted) ||
-	       !has_all_values(k, &s->wanted, &s->installed);
+		return strcmp(format_values(k, a, before), format_values(k, b, after));
+	return !has_all_values(k, a, b) || !has_all_values(k, b, a);
+}
+
+static bool is_key_changed(const struct service_key *k, const struct setup *s)
+{
+	return has_other_values(k, &s->installed, &s->wanted);
+}
+
+/* Returns true if the command adds values to a key because of an option for another key. */
+static bool is_key_completed(struct json_object *options, const char *key)
+{
+	if (!strcmp(key, "gateway"))
+		return json_object_object_get(options, "address");
+	if (strcmp(key, "unit") && strcmp(key, "job") && strcmp(key, "mount") &&
+	    strcmp(key, "bind") && strcmp(key, "profile"))
+		return false;
+	return json_object_object_get(options, "unit") ||
+	       json_object_object_get(options, "profile");
+}
+
+const char *setup_find_missed_change(const struct setup *s, struct json_object *options,
+				     const struct rf_service *other)
+{
+	for (const struct service_key *k = service_keys; k->name; k++) {
+		/* The IDs may differ between the hosts. */
+		if (!strcmp(k->name, "id") || is_key_replaced(s, options, k->name) ||
+		    !has_other_values(k, other, &s->installed) ||
+		    !has_other_values(k, other, &s->wanted))
+			continue;
+		/* The command may be completing a change that was interrupted. */
+		if (!is_key_completed(options, k->name) || !has_all_values(k, other, &s->wanted))
+			return k->name;
+	}
+	return nullptr;
 }
 
 static int edit_key(struct setup *s, const struct service_key *k)

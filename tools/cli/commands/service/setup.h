@@ -57,6 +57,12 @@ int setup_load_installed(struct setup *s);
  * object maps a key to a list of values, of which the empty ones are ignored.
  */
 int setup_begin_draft(struct setup *s, struct json_object *options);
+/*
+ * Returns a key in which `other`, the version on another host, differs from both the installed
+ * and the wanted service although no option sets it. Returns NULL if there is none.
+ */
+const char *setup_find_missed_change(const struct setup *s, struct json_object *options,
+				     const struct rf_service *other);
 /* Sets a key of s->wanted, or appends to a list. */
 int setup_set_key(struct setup *s, const char *key, const char *value);
 /* Adds a user or group with its ID on this host, unless it is root or unknown. */
@@ -155,6 +161,8 @@ int setup_check_copy_source(const struct setup *s, const struct host_list *hosts
 
 /* Loads the installed service from another host, if this host has missed its setup. */
 int setup_fetch_installed(struct setup *s);
+/* Reports that a host has another version of the service. `key` names the difference, or is NULL. */
+int setup_fail_other_version(const struct setup *s, const struct host *host, const char *key);
 /* Checks all hosts, then changes them, and prints the result. --id sets `keeps_ids`. */
 int setup_all_hosts(struct setup *s, bool keeps_ids);
 /*
