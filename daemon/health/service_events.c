@@ -54,7 +54,8 @@ static void log_service_change(const struct volume_state *m, const struct rf_ser
 	       e.text, c->outage_ms, text);
 }
 
-/* The end of a failure is never "requested", so that a hook which ignores requests reports it. */
+/* The end of a failure is never "requested", so that a hook which ignores requests reports it.
+ */
 static const char *get_change_cause(const struct rf_local_service *s)
 {
 	if (s->view.problem)
@@ -71,12 +72,11 @@ void rf_announce_service_change(struct volume_state *m, const struct rf_local_se
 	struct daemon *d = m->area_state->daemon;
 	const uint32_t volume = (uint32_t)(m - d->volume_state);
 	const struct rf_service_view *v = &s->view;
-	struct rf_service_change c = {
-		.service = s->report.name,
-		.state = rf_run_state_types[v->state].name,
-		.previous_state = rf_run_state_types[old->state].name,
-		.cause = get_change_cause(s),
-		.user = v->user};
+	struct rf_service_change c = {.service = s->report.name,
+				      .state = rf_run_state_types[v->state].name,
+				      .previous_state = rf_run_state_types[old->state].name,
+				      .cause = get_change_cause(s),
+				      .user = v->user};
 
 	if (v->state == RF_RUN_RUNNING && old->is_planned)
 		c.user = old->user;

@@ -56,8 +56,8 @@ struct move_plan {
 	char services[256]; /* Lists all services that move, or describes the volume's users. */
 	struct move_host from, to;
 	enum { STOP_UNKNOWN, STOP_CLEAN, STOP_UNCLEAN } stop_result;
-	bool is_verified;  /* The command has seen the services run. */
-	bool is_stopped;   /* All services are stopped on purpose. */
+	bool is_verified; /* The command has seen the services run. */
+	bool is_stopped;  /* All services are stopped on purpose. */
 	/* The last failure of a service on the next leader, or "". */
 	char failure[RF_SUPERVISE_TEXT_BYTES];
 };
@@ -226,7 +226,8 @@ static bool follow_failure(struct move_plan *p, const struct control_status *s)
 	return is_retrying;
 }
 
-/* Returns true if the next leader has failed to start a service and has passed the volume on. */
+/* Returns true if the next leader has failed to start a service and has passed the volume on.
+ */
 static bool has_start_failed(struct move_plan *p)
 {
 	struct control_status s = {0};

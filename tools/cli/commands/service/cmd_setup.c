@@ -175,7 +175,8 @@ static int load_installed(void)
 /* Maps each key that an option sets to its values. */
 static struct json_object *given_keys;
 
-/* The draft keeps the keys of this host's copy, which would undo a change that it has missed. */
+/* The draft keeps the keys of this host's copy, which would undo a change that it has missed.
+ */
 static int check_other_version(const struct setup *s, const struct host *host, const char *text)
 {
 	char error[RF_SERVICE_ERROR_BYTES];

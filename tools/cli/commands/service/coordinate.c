@@ -384,7 +384,8 @@ static int change_hosts(const struct setup *s, struct json_object *doc)
 	return first_rc ?: rc;
 }
 
-/* Returns a host whose daemon knows that the service is stopped, preferably the leader, or -1. */
+/* Returns a host whose daemon knows that the service is stopped, preferably the leader, or -1.
+ */
 static int find_host_with_stop(void)
 {
 	int found = -1;

@@ -214,7 +214,8 @@ const char *setup_find_missed_change(const struct setup *s, struct json_object *
 		    !has_other_values(k, other, &s->wanted))
 			continue;
 		/* The command may be completing a change that was interrupted. */
-		if (!is_key_completed(options, k->name) || !has_all_values(k, other, &s->wanted))
+		if (!is_key_completed(options, k->name) ||
+		    !has_all_values(k, other, &s->wanted))
 			return k->name;
 	}
 	return nullptr;

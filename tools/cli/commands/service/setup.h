@@ -161,7 +161,8 @@ int setup_check_copy_source(const struct setup *s, const struct host_list *hosts
 
 /* Loads the installed service from another host, if this host has missed its setup. */
 int setup_fetch_installed(struct setup *s);
-/* Reports that a host has another version of the service. `key` names the difference, or is NULL. */
+/* Reports that a host has another version of the service. `key` names the difference, or is
+ * NULL. */
 int setup_fail_other_version(const struct setup *s, const struct host *host, const char *key);
 /* Checks all hosts, then changes them, and prints the result. --id sets `keeps_ids`. */
 int setup_all_hosts(struct setup *s, bool keeps_ids);
