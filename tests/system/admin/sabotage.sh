@@ -82,7 +82,7 @@ done
 
 say "a change in a directory that is not watched is found too"
 expect_exit 0 on "$OTHER" sh -c "${MISTAKE[program]}"
-await_status "$HOST" 'would fail to start a service'
+await_status "$HOST" 'would fail to start data\. app.service: /opt/app/run cannot be executed'
 on "$OTHER" ringfence doctor >"$LAB/out" 2>&1
 expect_output /opt/app/run
 change_standby "${REPAIR[program]}"
@@ -145,7 +145,7 @@ expect_exit 0 on "$HOST" systemd-run --unit keeper --service-type exec unshare -
 must 30 "the namespace exists" on "$HOST" sh -c 'systemctl status keeper | grep -q "(sleep)"'
 hand_to "$OTHER"
 swap_roles
-await_status "$HOST" "NOT protected: machine$OTHER has not stopped the services"
+await_status "$HOST" "NOT protected: machine$OTHER has not yet stopped data\..*still in use"
 change_standby 'systemctl stop keeper'
 await_protection
 
