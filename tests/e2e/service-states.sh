@@ -30,8 +30,8 @@ await_protected() {
 }
 
 await_protected a
-expect "the leader may let its address expire" grep -q 'db orders=0x2$' "$LAB/orders1"
-expect "the standby probes" grep -q 'db orders=0x8$' "$LAB/orders2"
+must 5 "the leader may let its address expire" grep -q 'db orders=0x2$' "$LAB/orders1"
+must 5 "the standby probes" grep -q 'db orders=0x8$' "$LAB/orders2"
 
 say "A failure concerns one service, and its retries are one event."
 : >"$LAB/events"
