@@ -55,6 +55,9 @@ for host in a b c; do
 	on $host sh -c 'printf "[Service]\nExecStart=sleep infinity\n" >/lib/systemd/system/other.service'
 done
 expect_exit 0 on c ringfence setup service other --unit other --yes
+expect_exit 0 on c ringfence status
+expect_output '^standby a: last seen running data at'
+expect_output '^standby a: This host has no record of other running there'
 expect_exit 0 on c ringfence stop other
 expect_exit 0 on c ringfence admit a
 stays_on c
