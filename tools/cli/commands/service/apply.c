@@ -142,7 +142,7 @@ static int stop_units(const struct setup *s, bool stops_all)
 	int status;
 
 	for (unsigned i = 0; (unit = setup_get_unit(&s->wanted, i)); i++)
-		if (stops_all || !setup_has_unit(&s->installed, unit))
+		if (stops_all || !setup_controls_unit(s, unit))
 			argv[count++] = unit;
 	if (count == 3 || !systemd_is_running())
 		return 0;

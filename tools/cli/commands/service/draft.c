@@ -6,9 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "daemon/lib/sys/text.h"
 #include "daemon/service/definition_keys.h"
+#include "daemon/service/systemd/guards.h"
 #include "setup.h"
 
 #define VALUES_BYTES 4096
@@ -28,6 +30,14 @@ bool setup_has_unit(const struct rf_service *service, const char *unit)
 		if (!strcmp(member, unit))
 			return true;
 	return false;
+}
+
+bool setup_controls_unit(const struct setup *s, const char *unit)
+{
+	char guard[PATH_MAX];
+
+	snprintf(guard, sizeof(guard), RF_UNITS_DIR "/%s.d/ringfence-%s.conf", unit, s->name);
+	return setup_has_unit(&s->installed, unit) || (s->is_installed && !access(guard, F_OK));
 }
 
 bool setup_has_directory(const struct rf_service *service, const char *path)

@@ -80,6 +80,8 @@ bool setup_accepts_local_data(const struct setup *s);
 /* Returns unit `i` of a service, or NULL at the end. The timers of the jobs come last. */
 const char *setup_get_unit(const struct rf_service *service, unsigned i);
 bool setup_has_unit(const struct rf_service *service, const char *unit);
+/* Returns true if the installed service lists the unit, or runs it behind an umbrella unit. */
+bool setup_controls_unit(const struct setup *s, const char *unit);
 bool setup_has_directory(const struct rf_service *service, const char *path);
 
 /* ---- volume.c ---- */

@@ -237,7 +237,7 @@ static int check_units(const struct setup *s)
 
 	for (unsigned i = 0;
 	     !rc && systemd_is_running() && (unit = setup_get_unit(&s->wanted, i)); i++)
-		if (!setup_has_unit(&s->installed, unit))
+		if (!setup_controls_unit(s, unit))
 			rc = check_new_unit(s, &all, unit);
 	rf_service_list_free(&all);
 	return rc;
