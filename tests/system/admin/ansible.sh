@@ -112,7 +112,7 @@ play all unchanged
 write_play "$keys, state: running"
 sed -i s/drained=true/drained=false/ "$LAB/inventory"
 play all changed --check
-expect_exit 1 eval 'runs_app a || runs_app b || runs_app c'
+expect_exit 3 eval 'runs_app a || runs_app b || runs_app c'
 play all changed
 is_protected a 'takes over'
 expect_exit 1 on b test -e /var/lib/ringfence/drained
@@ -121,7 +121,7 @@ expect_exit 0 on c ringfence stop data --reason audit
 play all unchanged
 expect_output 'data stays stopped.*audit'
 expect_output 'stays drained.*firmware'
-expect_exit 1 eval 'runs_app a || runs_app b || runs_app c'
+expect_exit 3 eval 'runs_app a || runs_app b || runs_app c'
 expect_exit 0 on b ringfence admit
 expect_exit 0 on c ringfence start data
 
