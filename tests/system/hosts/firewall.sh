@@ -107,8 +107,9 @@ for i in 1 2 3; do
 	bridge -n "$LAB_TAG-b" link set dev "p$i" mcast_router 2
 done
 cp "$LAB_BUILD"/deb/{,nbdkit-plugin-}ringfence_*.deb "$LAB/" || lab_skip "needs packages; run make deb"
-cp "$LAB_ROOT/tools/integration/ansible/roles/cluster/tasks/firewall.yml" "$LAB/"
-say '[{hosts: all, gather_facts: false, tasks: [import_tasks: firewall.yml]}]' >"$LAB/play.yml"
+cp "$LAB_ROOT/tools/integration/ansible/roles/cluster/tasks/"{probe,firewall}.yml "$LAB/"
+say '[{hosts: all, gather_facts: false, vars: {ringfence_manage_firewall: true},
+  tasks: [import_tasks: probe.yml, import_tasks: firewall.yml]}]' >"$LAB/play.yml"
 MACHINE_DEVICES=("$LAB_AREA")
 lab_target
 lab_node 3

@@ -13,17 +13,8 @@
       ansible.builtin.import_tasks: packages.yml
       when: ringfence_cluster_present | bool
 
-    # ringfence knows each host by the output of hostname(1). Check mode does not install the command.
     - name: Examine the hosts
-      ansible.builtin.shell: |
-        uname -n
-        test -e /etc/ringfence/ringfence.conf && echo member || echo none
-        command -v ringfence || echo none
-        cat /proc/sys/kernel/random/uuid
-        head -n 1 /var/lib/ringfence/drained 2>/dev/null || :
-      register: __ringfence_probe
-      check_mode: false
-      changed_when: false
+      ansible.builtin.import_tasks: probe.yml
 
     - name: Describe the hosts
       ansible.builtin.set_fact:
