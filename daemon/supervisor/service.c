@@ -23,15 +23,19 @@ static void adopt_service(struct service *s, const struct observation *o)
 	const struct rf_service *d = &s->context.service;
 	struct machine *m = s->m;
 	const bool has_devices = o->devices != RF_PART_ABSENT;
+	/* The administrator may be repairing a filesystem that was unmounted after `systemctl
+	 * stop`. */
+	const bool is_left_alone =
+		has_devices && m->is_halted && m->filesystems.state == PART_UP;
 
 	s->is_adopted = s->needs_members = true;
 	s->has_ready_file = run_file_exists(s, RF_SERVICE_READY_FILE);
 	m->is_ready = s->has_ready_file && has_devices;
 	m->is_checking = false;
 	machine_on_progress(m, supervisor.now_ms);
-	part_adopt(&m->filesystems, m->is_ready           ? RF_PART_WORKING
-				    : d->mounts || *d->vg ? o->filesystems
-							  : RF_PART_ABSENT);
+	part_adopt(&m->filesystems, m->is_ready || is_left_alone ? RF_PART_WORKING
+				    : d->mounts || *d->vg        ? o->filesystems
+								 : RF_PART_ABSENT);
 	part_adopt(&m->addresses, m->is_ready    ? RF_PART_WORKING
 				  : d->addresses ? o->addresses
 						 : RF_PART_ABSENT);

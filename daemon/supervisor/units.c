@@ -83,6 +83,9 @@ static void report_unit_event(struct service *s, unsigned i)
 		s->m->is_package_stop |= units_is_package_manager_busy(false);
 		report_lost_binding(s, w);
 	}
+	/* The administrator wants the unit again, but has left its filesystem unmounted. */
+	if (w->event == UNIT_START_REFUSED && s->m->halt_ms)
+		machine_revive(s->m);
 	if (w->event == UNIT_SKIPPED && s->context.members.member[i].is_optional)
 		w->state.has_completed = true;
 	if (!w->event || w->event > UNIT_EXITED || w->state.has_completed)

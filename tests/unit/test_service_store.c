@@ -142,6 +142,9 @@ static void unit_that_leaves_needs_its_mounts(void **state)
 	put("/etc/systemd/system/db.service.d/ringfence-mine.conf", "[Unit]\n");
 	store_and_sync(DB "bind = etc:/etc/db\nstop-timeout = 5 s\n");
 	assert_true(has_text(GUARD, "TimeoutStopSec=5000ms\n"));
+	assert_true(has_text(
+		GUARD,
+		"ConditionPathIsMountPoint=/srv/db\nConditionPathIsMountPoint=/etc/db\n"));
 	store_and_sync("[service db]\nvolume = vol0\nmount = /srv/other\n");
 	assert_false(has_text(GUARD, ""));
 	assert_true(has_text(

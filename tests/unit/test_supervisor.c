@@ -369,6 +369,7 @@ static void a_unit_that_was_stopped_by_hand_stays_stopped(void **state)
 	run_for(3600000);
 	assert_state(FAILED, HALTED, false);
 	assert_int_equal(h.starts + h.mounts, 0);
+	assert_false(h.m.is_ready);
 	request(RF_WANTED_RUNNING, false);
 	run_for(1000);
 	assert_state(RUNNING, NONE, false);

@@ -18,8 +18,8 @@
 #include "guards.h"
 
 #define HEADER "# ringfence maintains this file. Put your own settings into another drop-in.\n"
-/* systemd ignores a setting that begins with X- (systemd.unit(5)). */
-#define MOUNT_SETTING "\nX-RingfenceMount="
+/* A filesystem can be unmounted at any time, also while no supervisor runs. */
+#define MOUNT_SETTING "\nConditionPathIsMountPoint="
 #define REMOVAL_NAME "after-ringfence.conf"
 #define MEMBERS_MAX 128u
 

@@ -320,12 +320,15 @@ static void update_readiness(const struct step *s)
 {
 	struct machine *m = s->m;
 	const bool was_ready = m->is_ready;
+	/* Nothing repairs the storage of a unit that was stopped by hand, so no unit may use
+	 * it. */
+	const bool stays_ready = was_ready && !(m->is_halted && m->lost.problem);
 
 	if (s->is_leader && m->is_frozen && !s->in->is_held)
 		return;
 	m->is_ready = s->is_leader && !m->is_frozen && m->level == RF_LEVEL_SERVICE &&
 		      m->filesystems.state == PART_UP && m->addresses.state == PART_UP &&
-		      (was_ready || (part_is_current(&m->filesystems) && !m->lost.problem));
+		      (stays_ready || (part_is_current(&m->filesystems) && !m->lost.problem));
 	if (m->is_ready == was_ready)
 		return;
 	m->needs_start = !m->is_halted;

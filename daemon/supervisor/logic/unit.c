@@ -27,6 +27,8 @@ enum unit_event unit_on_properties(struct unit_state *u, const struct unit_prope
 	const bool has_left = u->now.activity == UNIT_ACTIVE && next->activity != UNIT_ACTIVE;
 	const bool has_bad_result = *next->result && strcmp(next->result, "success");
 	const bool is_first = u->now.activity == UNIT_UNKNOWN;
+	const bool is_refused =
+		u->now.is_condition_met && !next->is_condition_met && !u->own_job && !u->calls;
 
 	u->now = *next;
 	if (is_first && unit_is_down(u) && next->has_ended_itself)
@@ -34,7 +36,7 @@ enum unit_event unit_on_properties(struct unit_state *u, const struct unit_prope
 	if (next->activity == UNIT_ACTIVATING || next->activity == UNIT_ACTIVE)
 		u->has_completed = false;
 	if (!has_left)
-		return UNIT_NO_EVENT;
+		return is_refused ? UNIT_START_REFUSED : UNIT_NO_EVENT;
 	return unit_has_job(u) && !has_bad_result ? UNIT_STOP_REQUESTED : UNIT_EXITED;
 }
 

@@ -26,6 +26,7 @@ enum unit_event {
 	UNIT_EXITED,  /* The unit has left the active state without a request. */
 	UNIT_STOP_REQUESTED,
 	UNIT_START_REPEATED, /* Another program has started the unit although it was active. */
+	UNIT_START_REFUSED,  /* A start by another program has found a condition unmet. */
 };
 
 /* Holds the properties that a signal carries. */
