@@ -65,6 +65,7 @@ struct mount_search {
 	const char *path;
 	int mount_id; /* Identifies the last mount of the device on the path. */
 	enum step_mount_state state;
+	bool is_stacked; /* A filesystem that uses this mount is on top of it. */
 };
 
 static int update_mount_state(void *search, struct libmnt_fs *fs)
@@ -83,7 +84,8 @@ static int update_mount_state(void *search, struct libmnt_fs *fs)
 		s->state = is_read_only ? STEP_MOUNT_READ_ONLY : STEP_MOUNT_WRITABLE;
 	} else if (s->state != STEP_MOUNT_MISSING && mnt_fs_get_parent_id(fs) == s->mount_id) {
 		/* FUSE and eCryptfs can be stacked on the directory that they use. */
-		if (strncmp(type, "fuse", 4) && strcmp(type, "ecryptfs"))
+		s->is_stacked = !strncmp(type, "fuse", 4) || !strcmp(type, "ecryptfs");
+		if (!s->is_stacked)
 			s->state = STEP_MOUNT_HIDDEN;
 	}
 	return 0;
@@ -100,8 +102,13 @@ enum step_mount_state step_mount_examine(dev_t device, const char *path)
 	    errno == EIO)
 		return STEP_MOUNT_SHUT_DOWN;
 	s.path = realpath(path, resolved) ?: path;
-	return rf_mount_table_visit(RF_OWN_MOUNTS, update_mount_state, &s) ? STEP_MOUNT_UNKNOWN
-									   : s.state;
+	if (rf_mount_table_visit(RF_OWN_MOUNTS, update_mount_state, &s))
+		return STEP_MOUNT_UNKNOWN;
+	/* The table still lists a mount that is hidden by another one on a parent directory. */
+	if (s.state != STEP_MOUNT_MISSING && !s.is_stacked &&
+	    (stat(path, &st) ? errno == ENOENT : st.st_dev != device))
+		return STEP_MOUNT_HIDDEN;
+	return s.state;
 }
 
 static bool find_mount_fault(const struct rf_service *s, const struct rf_mount_record *m,
