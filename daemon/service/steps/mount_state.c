@@ -128,6 +128,23 @@ static bool find_mount_fault(const struct rf_service *s, const struct rf_mount_r
 	return phrases[state] && step_report(text, true, "%s %s", path, phrases[state]);
 }
 
+/* A bind mount keeps its directory when that is renamed or deleted, but the next leader uses
+ * the path. */
+static bool find_bind_fault(const struct rf_service_bind *b, char *text)
+{
+	struct stat source, target;
+
+	if (stat(b->path, &target) ||
+	    (stat(b->source, &source)
+		     ? errno != ENOENT
+		     : source.st_dev != target.st_dev || source.st_ino == target.st_ino))
+		return false;
+	return step_report(
+		text, true,
+		"%s is not bound to %s, because that directory was replaced or removed.",
+		b->path, b->source);
+}
+
 /* Returns true, with a message, if it finds what it looks for. */
 typedef bool mount_probe_fn(const struct rf_service *s, const struct rf_mount_records *r,
 			    char *text);
@@ -139,7 +156,8 @@ static bool probe_mounts(const struct rf_service *s, const struct rf_mount_recor
 		if (find_mount_fault(s, step_find_mount(r, m->path), m->path, text))
 			return true;
 	for (const struct rf_service_bind *b = s->bind; b < s->bind + s->binds; b++)
-		if (find_mount_fault(s, step_find_parent_mount(r, b->source), b->path, text))
+		if (find_mount_fault(s, step_find_parent_mount(r, b->source), b->path, text) ||
+		    find_bind_fault(b, text))
 			return true;
 	return false;
 }
