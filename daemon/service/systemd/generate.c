@@ -106,7 +106,8 @@ static void end_with_requests(struct generator *g, const char *part, const char 
 	append(g, "ExecStop=\"%s\" down %s %s\n", g->supervisor, part, owner);
 }
 
-/* Ends a unit that is only a second name for ringfence-OWNER-PART.service. */
+/* Ends a second name for ringfence-OWNER-PART.service. That unit requires it, so both start and
+ * stop together. */
 static void end_with_binding(struct generator *g, const char *owner, const char *part)
 {
 	append(g,
@@ -121,6 +122,7 @@ static void write_storage_units(struct generator *g)
 	char suffix[RF_SERVICE_LVM_BYTES + 16], subject[RF_SERVICE_PATH_BYTES + 16];
 
 	begin_unit(g, s->volume, "-device.service", "Devices");
+	append(g, "Requires=ringfence-%s-cutoff.service\n", s->volume);
 	end_with_requests(g, "devices", s->volume);
 	append(g, "ExecReload=\"%s\" refresh %s\n", g->supervisor, s->volume);
 	begin_unit(g, s->volume, "-cutoff.service", "Write access");
@@ -161,6 +163,7 @@ static void write_service_units(struct generator *g)
 	write_storage_units(g);
 	if (s->addresses) {
 		begin_unit(g, s->name, "-address.service", "IP addresses");
+		append(g, "Requires=ringfence-%s-announce.service\n", s->name);
 		end_with_requests(g, "addresses", s->name);
 		begin_unit(g, s->name, "-announce.service", "Address announcements");
 		end_with_binding(g, s->name, "address");
