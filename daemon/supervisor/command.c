@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sends the request of a generated unit to the supervisor. See command.h. */
+#include <fnmatch.h>
 #include <limits.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 /* systemd restarts a supervisor well within this time. */
 #define CONNECT_MS 15000
 #define CONNECT_RETRY_MS 100
+#define USERS_POLL_MS 100
 
 static int print_usage(void)
 {
@@ -52,14 +54,48 @@ static bool is_restarting(char *unit)
 	return is_restart;
 }
 
-/* Returns what the command of a generated unit requests, or 0 if it requests nothing. */
-static enum rf_local_verb refine_verb(enum rf_local_verb verb, const char *word)
+static void note_stopping_user(const struct rf_bus_unit *unit, void *is_stopping)
 {
-	char *unit = NULL;
+	*(bool *)is_stopping |= (!strcmp(unit->job, "stop") || !strcmp(unit->job, "restart")) &&
+				fnmatch("ringfence-*-teardown.service", unit->name, 0);
+}
+
+/* systemd stops the units that are ordered after the target at the same time as the caller. */
+static void await_users_of_target(const char *service)
+{
+	char target[RF_SERVICE_UNIT_BYTES], *path = NULL;
+	bool is_stopping = true;
+
+	snprintf(target, sizeof(target), "ringfence-%s.target", service);
+	if (sd_bus_path_encode(RF_SYSTEMD_PATH "/unit", target, &path) < 0)
+		return;
+	for (int pause_ms = 0; is_stopping; pause_ms = USERS_POLL_MS) {
+		struct rf_bus_object o = {.path = path};
+		char **users = NULL;
+
+		poll(NULL, 0, pause_ms);
+		is_stopping = false;
+		if (rf_bus_connect(&o.bus, RF_BUS_DIRECT, TASK_BUS_TIMEOUT_MS) &&
+		    (users = rf_bus_get_list(&o, "Unit.Before")))
+			rf_bus_list_units(o.bus, users, false, note_stopping_user,
+					  &is_stopping);
+		rf_bus_free_list(users);
+		rf_bus_close(&o.bus);
+	}
+	free(path);
+}
+
+/* Returns what the command of a generated unit requests, or 0 if it requests nothing. */
+static enum rf_local_verb refine_verb(enum rf_local_verb verb, const char *word,
+				      enum rf_service_level level, const char *name)
+{
+	char control[RF_SERVICE_UNIT_BYTES], *unit = NULL;
 
 	if (sd_pid_get_unit(0, &unit) < 0)
 		return verb;
-	if (is_started_by_supervisor(unit, word))
+	/* The supervisor stops the teardown unit through the control unit. */
+	snprintf(control, sizeof(control), "ringfence-%s-control.service", name);
+	if (is_started_by_supervisor(level == RF_LEVEL_SERVICE ? control : unit, word))
 		verb = 0;
 	else if (verb == RF_LOCAL_DOWN && is_restarting(unit))
 		verb = RF_LOCAL_RESTART;
@@ -117,9 +153,11 @@ int command_run(int argc, char **argv)
 		level--;
 	if (verb == RF_LOCAL_REFRESH ? argc != 2 || strcmp(*argv, "refresh") : !level)
 		return print_usage();
-	verb = refine_verb(verb, *argv);
+	verb = refine_verb(verb, *argv, level, argv[argc - 1]);
 	if (!verb)
 		return 0;
+	if (verb != RF_LOCAL_UP && level == RF_LEVEL_SERVICE)
+		await_users_of_target(argv[argc - 1]);
 	send_request(verb, level, argv[argc - 1], &reply);
 	if (!reply.code && reply.has_work && level == RF_LEVEL_SERVICE)
 		return change_wanted_state(verb, argv[argc - 1]);

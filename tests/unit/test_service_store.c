@@ -172,6 +172,7 @@ static void generator_writes_the_names_of_the_manual(void **state)
 		{"/run/ringfence-db-announce.service",
 		 "BindsTo=ringfence-db-address.service\n"},
 		{"/run/ringfence-db-control.service", "PartOf=ringfence-db.target\n"},
+		{"/run/ringfence-db-teardown.service", "ExecStop=-\"/s\" down service db\n"},
 		{"/run/ringfence-db.target", "Requires=ringfence-db-control.service\n"},
 	};
 	char directory[PATH_MAX];

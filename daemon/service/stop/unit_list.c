@@ -34,8 +34,8 @@ static enum rf_unit_kind classify_unit(const char *name)
 {
 	const char *type = strrchr(name, '.') ?: "";
 
-	if (!strcmp(type, ".target") || !fnmatch("ringfence-*-announce.service", name, 0) ||
-	    !fnmatch("ringfence-*-cutoff.service", name, 0))
+	if (!strcmp(type, ".target") ||
+	    !fnmatch("ringfence-*-@(announce|cutoff|teardown).service", name, FNM_EXTMATCH))
 		return RF_UNIT_OTHER;
 	return !strcmp(type, ".mount") || !strcmp(type, ".automount") || !strcmp(type, ".swap")
 		       ? RF_UNIT_STORAGE

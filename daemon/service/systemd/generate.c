@@ -156,6 +156,30 @@ static void enable_unit(struct generator *g, const char *unit)
 		record_failure(g);
 }
 
+/*
+ * A target cannot run a command, and systemctl waits only for the job of the target. One unit
+ * therefore requests the start before the target starts. A stop has the reverse order, so it
+ * needs another unit, which is ordered after the target.
+ */
+static void write_target_units(struct generator *g)
+{
+	const char *name = g->service->name;
+
+	begin_unit(g, name, "-control.service", "Start");
+	append(g, "PartOf=ringfence-%s.target\nRequires=ringfence-%s-teardown.service\n", name,
+	       name);
+	append(g, ONESHOT "ExecStart=\"%s\" up service %s\n", g->supervisor, name);
+	begin_unit(g, name, ".target", "All parts");
+	append(g, "Requires=ringfence-%s-control.service\nAfter=ringfence-%s-control.service\n",
+	       name, name);
+	begin_unit(g, name, "-teardown.service", "Stop");
+	append(g,
+	       "BindsTo=ringfence-%s-control.service\nAfter=ringfence-%s-control.service "
+	       "ringfence-%s.target\n",
+	       name, name, name);
+	append(g, ONESHOT "ExecStop=-\"%s\" down service %s\n", g->supervisor, name);
+}
+
 static void write_service_units(struct generator *g)
 {
 	const struct rf_service *s = g->service;
@@ -168,13 +192,7 @@ static void write_service_units(struct generator *g)
 		begin_unit(g, s->name, "-announce.service", "Address announcements");
 		end_with_binding(g, s->name, "address");
 	}
-	/* A target cannot run a command. */
-	begin_unit(g, s->name, "-control.service", "Start and stop");
-	append(g, "PartOf=ringfence-%s.target\n", s->name);
-	end_with_requests(g, "service", s->name);
-	begin_unit(g, s->name, ".target", "All parts");
-	append(g, "Requires=ringfence-%s-control.service\nAfter=ringfence-%s-control.service\n",
-	       s->name, s->name);
+	write_target_units(g);
 	for (unsigned i = 0; i < s->units; i++)
 		enable_unit(g, s->unit[i]);
 	for (unsigned i = 0; i < s->jobs; i++)

@@ -112,7 +112,7 @@ generated_units() {
 	expect_exit 1 on "$OTHER" systemctl start ringfence-data-mount
 	on_leader 'systemd-run -u user -p BindsTo=ringfence-data-mount.service -p After=ringfence-data-mount.service \
 			-p "ExecStop=sh -c \"echo user >>/srv/data/log\"" sleep infinity
-		systemctl stop ringfence-data.target ringfence-data-control.service
+		systemctl stop ringfence-data.target
 		mountpoint -q /srv/data && exit 1
 		systemctl start ringfence-data-mount
 		! systemctl is-active app'
