@@ -133,6 +133,16 @@ static void examine_main_unit(struct service *s, unsigned i, struct unit_summary
 	sum->awaits_service |= s->m->needs_start && awaits_other_service(s, w);
 }
 
+/* A stop of the target by the administrator awaits its users itself, and then the unmount. */
+static bool may_have_user(const struct front_unit *f)
+{
+	const struct watch *w = f->watch;
+
+	if (f->level == RF_LEVEL_MOUNTS)
+		return w->state.now.activity == UNIT_ACTIVE;
+	return w->is_stop_requested && (w->state.own_job || w->state.calls);
+}
+
 void units_examine(struct service *s, struct unit_summary *sum)
 {
 	*sum = (struct unit_summary){
@@ -154,8 +164,7 @@ void units_examine(struct service *s, struct unit_summary *sum)
 	}
 	/* A shutdown stops the dependents, but leaves the generated units active. */
 	for (const struct front_unit *f = s->front; f < s->front + s->fronts; f++)
-		sum->has_user |= f->level == RF_LEVEL_MOUNTS && !supervisor.is_shutdown &&
-				 f->watch->state.now.activity == UNIT_ACTIVE;
+		sum->has_user |= !supervisor.is_shutdown && may_have_user(f);
 }
 
 static void start_unit(struct watch *w)

@@ -45,7 +45,7 @@ struct unit_summary {
 	bool has_stopped;    /* A unit that must run is inactive, and has no pending job. */
 	bool is_stopping;    /* A unit that must run is deactivating. */
 	bool has_running;    /* Any unit of the service has yet to stop. */
-	bool has_user;       /* A mount unit is active, so its dependents may be too. */
+	bool has_user;       /* The dependents of a generated unit may still run. */
 	bool awaits_service; /* Another service, which is not ready, has one of the units. */
 	const char *name;    /* The first unit that must run and does not. */
 	const char *running; /* A unit that has yet to stop. */
