@@ -21,7 +21,7 @@ static struct host {
 	enum rf_step_result mount_result, unmount_result;
 	enum rf_check_result check_result;
 	bool does_start_fail, does_start_hang, does_stop_hang, does_mount_hang, makes_progress;
-	bool does_address_fail;
+	bool does_address_fail, has_user;
 	/* These members record what has happened. */
 	enum unit_activity unit;
 	unsigned starts, stops, kills, mounts, job_starts;
@@ -94,6 +94,7 @@ static void run_for(long long ms)
 						   .has_stopped = h.unit <= UNIT_FAILED,
 						   .is_stopping = h.unit == UNIT_DEACTIVATING,
 						   .has_running = h.unit > UNIT_FAILED,
+						   .has_user = h.has_user,
 						   .name = "app",
 						   .running = "app"};
 		if (h.makes_progress)
@@ -350,6 +351,20 @@ static void a_hung_service_is_killed_and_an_unkillable_one_moves(void **state)
 	assert_state(FAILED, STOP, true);
 }
 
+static void the_wait_for_a_bound_unit_becomes_a_failure(void **state)
+{
+	(void)state;
+	h.has_user = true;
+	machine_on_storage(&h.m, RF_LEVEL_DEVICES, "read-only");
+	run_for(PART_STOP_MS - 1000);
+	assert_state(RESTARTING, LOST, false);
+	run_for(2000);
+	assert_state(FAILED, STOP, true);
+	h.has_user = false;
+	run_for(1000);
+	assert_state(RUNNING, NONE, false);
+}
+
 static void a_check_that_cannot_run_restarts_nothing(void **state)
 {
 	(void)state;
@@ -604,6 +619,7 @@ int main(void)
 		ON_LEADER(a_restart_by_systemd_does_not_withdraw_the_request_to_move),
 		ON_LEADER(a_full_filesystem_or_the_key_failover_prevents_a_move),
 		ON_LEADER(a_hung_service_is_killed_and_an_unkillable_one_moves),
+		ON_LEADER(the_wait_for_a_bound_unit_becomes_a_failure),
 		ON_LEADER(a_check_that_cannot_run_restarts_nothing),
 		ON_LEADER(a_unit_that_was_stopped_by_hand_stays_stopped),
 		ON_LEADER(new_devices_do_not_start_a_unit_that_was_stopped_by_hand),

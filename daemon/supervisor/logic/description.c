@@ -69,13 +69,17 @@ static bool describe_stop(struct machine *m, const struct machine_input *in,
 	const struct part *part = find_stopping_part(m, in);
 	bool is_late;
 
-	if (!m->stop_ms && !part)
+	if (!m->stop_ms && !m->users_ms && !part)
 		return false;
 	m->deadline_ms = m->stop_ms ? m->kill_ms + KILLED_WAIT_MS
-				    : (part->stop_ms ?: in->now_ms) + PART_STOP_MS;
+				    : m->users_ms ?: (part->stop_ms ?: in->now_ms) + PART_STOP_MS;
 	is_late = in->now_ms >= m->deadline_ms;
 	if (m->stop_ms) {
 		describe_stopping_unit(m, in, state, is_late);
+	} else if (m->users_ms && is_late) {
+		set_state(m, state, RF_PROBLEM_STOP,
+			  "A unit that is bound to the service has not stopped. Run `systemctl "
+			  "list-jobs`.");
 	} else {
 		set_state(m, state, is_late ? RF_PROBLEM_STOP : RF_PROBLEM_NONE, "%s",
 			  part->stops > 1 || part->state == PART_DIRTY ? part->text

@@ -370,6 +370,21 @@ static void stop_units(const struct step *s)
 		is_due(s, s->now_ms + KILL_INTERVAL_MS);
 }
 
+/* The units that are bound to a generated unit keep their own stop timeouts, which may be
+ * infinite. */
+static void bound_users(const struct step *s)
+{
+	const struct unit_summary *units = &s->in->units;
+	struct machine *m = s->m;
+
+	if (m->is_frozen || units->has_running || !units->has_user ||
+	    m->filesystems.state == PART_DOWN ||
+	    (m->level >= RF_LEVEL_MOUNTS && m->filesystems.state != PART_DIRTY))
+		m->users_ms = 0;
+	else if (!m->users_ms)
+		m->users_ms = s->now_ms + MAX(get_stop_limit(s), PART_STOP_MS);
+}
+
 /* Decides what a unit means that has stopped without a failure that was seen. */
 static void judge_stopped_unit(const struct step *s)
 {
@@ -506,6 +521,7 @@ void machine_step(struct machine *m, const struct machine_input *in, struct mach
 	update_readiness(&s);
 	if (in->units.is_known)
 		stop_units(&s);
+	bound_users(&s);
 	if (s.is_leader && m->is_ready && in->units.is_known) {
 		start_units(&s);
 		check_service(&s);

@@ -101,6 +101,7 @@ struct machine {
 	bool has_jobs;    /* The timers have been started. */
 	bool is_recycling;
 	enum rf_service_level recycle_level;
+	long long users_ms; /* The time at which the wait for `has_user` becomes a failure. */
 	long long stop_ms, kill_ms; /* The beginning of the stop of the units; the next kill. */
 
 	/* How the service does. */
