@@ -79,9 +79,10 @@ static void derive_from_report(struct rf_service_view *v, const struct rf_local_
 	const bool is_request_new = f->now_ns < s->request_ns + SILENCE_NS;
 
 	set_view_state(v, get_reported_state(r, f), r->problem, r->text);
-	/* The command that waits for a stop must learn that the filesystems are not mounted. */
+	/* A stopped service needs its filesystems too. After a takeover, no request has a
+	 * serial. */
 	if (is_stop_wanted && r->state == RF_RUN_FAILED && r->problem != RF_PROBLEM_STOP &&
-	    r->serial && r->serial == f->record.serial) {
+	    (!f->record.serial || r->serial == f->record.serial)) {
 		set_view_state(v, RF_RUN_FAILED, RF_PROBLEM_STOP, "");
 		snprintf(v->text, sizeof(v->text),
 			 "It does not run, but its storage is not ready. %.270s", r->text);

@@ -122,8 +122,10 @@ static void stopped_service_never_moves(void **state)
 	report_state(RF_RUN_FAILED, RF_PROBLEM_START);
 	service.report.flags = RF_REPORT_WANTS_MOVE;
 	facts.wanted = RF_WANTED_STOPPED;
-	expect_after(0, false, RF_RUN_STOPPED, 0);
+	expect_after(0, false, RF_RUN_FAILED, RF_PROBLEM_STOP);
+	assert_false(wants_move);
 	facts.record.serial = 1;
+	service.is_requested = true;
 	expect_after(0, false, RF_RUN_STOPPING, 0);
 	assert_false(wants_move);
 	expect_after(31, true, RF_RUN_FAILED, RF_PROBLEM_SILENT);

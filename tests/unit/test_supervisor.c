@@ -365,6 +365,23 @@ static void the_wait_for_a_bound_unit_becomes_a_failure(void **state)
 	assert_state(RUNNING, NONE, false);
 }
 
+static void the_failed_mount_of_a_stopped_service_is_a_lasting_failure(void **state)
+{
+	(void)state;
+	h.orders.wanted = RF_WANTED_STOPPED;
+	h.mount_result = RF_STEP_FAILED;
+	take_over();
+	run_for(5000);
+	h.unmount_result = RF_STEP_BUSY;
+	for (int i = 0; i < 2000; i++) {
+		run_for(TICK_MS);
+		assert_state(FAILED, START, false);
+	}
+	h.mount_result = h.unmount_result = RF_STEP_OK;
+	run_for(RETRY_MAX_MS);
+	assert_state(STOPPED, NONE, false);
+}
+
 static void a_check_that_cannot_run_restarts_nothing(void **state)
 {
 	(void)state;
@@ -610,6 +627,7 @@ int main(void)
 		ON_STANDBY(the_first_failed_start_after_a_move_asks_to_move_back),
 		ON_STANDBY(a_failed_step_is_retried_before_a_move),
 		ON_STANDBY(a_fault_of_the_volume_moves_nothing),
+		ON_STANDBY(the_failed_mount_of_a_stopped_service_is_a_lasting_failure),
 		ON_STANDBY(a_blocked_step_becomes_a_failure),
 		ON_STANDBY(a_recovery_that_makes_progress_is_never_killed),
 		ON_STANDBY(a_hold_provides_only_what_is_requested),

@@ -158,12 +158,16 @@ static void describe_wanted_service(struct machine *m, const struct machine_inpu
 static void describe_unwanted_service(struct machine *m, const struct machine_input *in)
 {
 	const bool is_halted = m->wanted == RF_LEVEL_SERVICE && !in->is_held && !in->is_removed;
+	const bool lacks_storage =
+		m->last.problem && m->last.is_step && !m->is_frozen &&
+		(m->level >= RF_LEVEL_MOUNTS ? m->filesystems.state : in->devices->state) !=
+			PART_UP;
 
-	if (describe_stop(m, in, RF_RUN_STOPPING)) {
+	/* The cleanup after a failed attempt does not interrupt the report of the failure. */
+	if (describe_stop(m, in, RF_RUN_STOPPING) &&
+	    (m->problem || !lacks_storage || !m->level)) {
 		m->state = m->problem ? RF_RUN_FAILED : m->state;
-	} else if (m->last.problem && m->last.is_step && !m->is_frozen &&
-		   (m->level >= RF_LEVEL_MOUNTS ? m->filesystems.state : in->devices->state) !=
-			   PART_UP) {
+	} else if (lacks_storage) {
 		describe_failure(m, in);
 		m->wants_move = false;
 	} else if (is_halted) {
