@@ -176,7 +176,9 @@ static void submit_monitor_task(struct service *s)
 	    (!*s->members_error || has_time_come(w->start_ms + MONITOR_INTERVAL_MS))) {
 		s->needs_members = false;
 		service_submit(s, WORKER_MONITOR,
-			       (struct task_request){.kind = TASK_FIND_MEMBERS});
+			       (struct task_request){.kind = TASK_FIND_MEMBERS,
+						     .keeps_former = machine_has_parts(m) ||
+								     m->stop_ms});
 	} else if (s->move_ms > w->start_ms ||
 		   is_task_due(s, WORKER_MONITOR, MONITOR_INTERVAL_MS)) {
 		service_submit(

@@ -7,6 +7,7 @@
 #include "bus.h"
 #include "daemon/lib/sys/file_lock.h"
 #include "units.h"
+#include "worker.h"
 
 /* A stop that systemd has refused, and a kill, are repeated at this interval. */
 #define REPEAT_MS 1000
@@ -26,28 +27,13 @@ static bool has_member(const struct service *s, const struct watch *w)
 	return false;
 }
 
-static bool is_in_any_service(const struct watch *w)
-{
-	each_service (s)
-		if (has_member(s, w))
-			return true;
-	return false;
-}
-
 void units_set_members(struct service *s, const struct members *list)
 {
-	const unsigned old_count = s->context.members.count;
-	struct watch *old[MEMBERS_MAX];
-
-	memcpy(old, s->member, sizeof(old));
 	s->context.members = *list;
 	each_member (s, i)
 		s->member[i] = bus_watch("%s", list->member[i].name);
 	for (unsigned i = 0; i < list->bindings; i++)
 		bus_watch("%s", list->binding[i]);
-	for (unsigned i = old_count; s->m->is_ready && i--;)
-		if (!is_in_any_service(old[i]))
-			bus_stop_unit(old[i]);
 	if (s->has_members && !s->m->is_halted) {
 		s->m->needs_start = true;
 		s->m->has_jobs = false;
@@ -185,19 +171,28 @@ static void start_units(struct service *s)
 			start_unit(s->member[i]);
 }
 
-static void stop_units(struct service *s, bool kills)
+static void stop_unit(struct watch *w, bool kills)
+{
+	const bool may_repeat = supervisor.now_ms - w->request_ms >= REPEAT_MS;
+
+	if (!w->state.now.activity || unit_is_down(&w->state))
+		return;
+	if (!w->is_stop_requested || (!w->state.own_job && !w->state.calls && may_repeat))
+		bus_stop_unit(w);
+	else if (kills && may_repeat)
+		bus_kill_unit(w);
+}
+
+/* A former member is stopped while the rest runs, and the next search then omits it. */
+static void stop_units(struct service *s, const struct machine_actions *a)
 {
 	for (unsigned i = s->context.members.count; i--;) {
-		struct watch *w = s->member[i];
-		const bool may_repeat = supervisor.now_ms - w->request_ms >= REPEAT_MS;
+		const bool is_former = get_role(s, i) == MEMBER_FORMER;
 
-		if (unit_is_down(&w->state))
-			continue;
-		if (!w->is_stop_requested ||
-		    (!w->state.own_job && !w->state.calls && may_repeat))
-			bus_stop_unit(w);
-		else if (kills && may_repeat)
-			bus_kill_unit(w);
+		if (a->stops_units || (is_former && s->m->is_ready))
+			stop_unit(s->member[i], a->kills_units);
+		s->needs_members |= is_former && unit_is_down(&s->member[i]->state) &&
+				    worker_is_idle(&s->worker[WORKER_MONITOR]);
 	}
 }
 
@@ -205,8 +200,7 @@ void units_act(struct service *s, const struct machine_actions *a)
 {
 	if (a->starts_units)
 		start_units(s);
-	if (a->stops_units)
-		stop_units(s, a->kills_units);
+	stop_units(s, a);
 	/* The units are expected to fail when the fence rejects their writes. */
 	each_member (s, i)
 		if (s->m->state == RF_RUN_STANDBY && !s->is_held &&

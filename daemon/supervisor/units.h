@@ -5,7 +5,6 @@
 
 #include "supervisor.h"
 
-/* Replaces the list of members, and stops the units that have left it. */
 void units_set_members(struct service *s, const struct members *list);
 /* Passes the failures of the units to the machine, and sums up their states. */
 void units_examine(struct service *s, struct unit_summary *summary);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/service/local_request.h"
 #include "daemon/service/systemd_bus.h"
 #include "members.h"
 
@@ -121,7 +122,49 @@ static void add_bindings(struct member_search *q, const struct candidate *c,
 				 *name);
 }
 
-int members_find(const struct rf_service *s, struct members *list,
+static void note_running_unit(const struct rf_bus_unit *u, void *is_running)
+{
+	*(bool *)is_running = strcmp(u->active, "inactive") && strcmp(u->active, "failed");
+}
+
+/* A unit that has a guard belongs to a service, which then decides whether it runs. */
+static void add_former_unit(struct member_search *q, char *name)
+{
+	const unsigned count = q->count;
+	char pattern[PATH_MAX];
+	bool is_running = false;
+	glob_t guards = {0};
+
+	snprintf(pattern, sizeof(pattern), GUARD_DIRECTORY "%.255s.d/ringfence-*.conf", name);
+	if (!q->has_failed && !find_candidate(q, name) &&
+	    glob(pattern, GLOB_NOESCAPE, NULL, &guards))
+		q->has_failed = rf_bus_list_units(q->bus, (char *[]){name, NULL}, false,
+						  note_running_unit, &is_running);
+	globfree(&guards);
+	if (is_running)
+		add_candidate(q, name, false);
+	if (q->count > count)
+		q->candidate[count].member.role = MEMBER_FORMER;
+}
+
+/* The list in /run also has the units that have left while no supervisor ran. */
+static void add_former_units(struct member_search *q, const char *service)
+{
+	char line[PATH_MAX];
+	FILE *f;
+
+	snprintf(line, sizeof(line), RF_SERVICES_RUN_DIR "/%s/" RF_SERVICE_UNITS_FILE, service);
+	f = fopen(line, "re");
+	for (bool is_first = true; f && fgets(line, sizeof(line), f); is_first = false) {
+		line[strcspn(line, "\n")] = 0;
+		if (!is_first && !strchr("/ ", *line))
+			add_former_unit(q, line);
+	}
+	if (f)
+		fclose(f);
+}
+
+int members_find(const struct rf_service *s, bool keeps_former, struct members *list,
 		 char error[RF_SERVICE_ERROR_BYTES])
 {
 	struct member_search q = {0};
@@ -133,9 +176,11 @@ int members_find(const struct rf_service *s, struct members *list,
 	for (unsigned i = 0; i < s->jobs; i++)
 		add_candidate(&q, s->job[i], true);
 	add_guarded_units(&q, s->name);
-	rf_bus_close(&q.bus);
 	for (struct candidate *c = q.candidate; c < q.candidate + q.count; c++)
 		classify_candidate(&q, c);
+	if (keeps_former)
+		add_former_units(&q, s->name);
+	rf_bus_close(&q.bus);
 	for (struct candidate *c = q.candidate; c < q.candidate + q.count; c++) {
 		place_candidate(&q, c, list);
 		add_bindings(&q, c, list);

@@ -223,7 +223,7 @@ size_t task_run(const struct task_context *c, const struct task_request *q,
 		observe_service(c, q, &r->observation, r->text);
 		return head + sizeof(r->observation);
 	case TASK_FIND_MEMBERS:
-		r->result = members_find(&c->service, &r->members, r->text);
+		r->result = members_find(&c->service, q->keeps_former, &r->members, r->text);
 		r->has_check = rf_check_exists(get_check(&c->service));
 		return sizeof(*r);
 	case TASK_REHEARSE:

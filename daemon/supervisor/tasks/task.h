@@ -39,6 +39,7 @@ enum member_role {
 	MEMBER_ACTIVATOR, /* A socket or path unit is started first, and is not judged. */
 	MEMBER_TIMER,     /* A timer is started when the service runs. */
 	MEMBER_TRIGGERED, /* Another member starts the unit, so it is only stopped. */
+	MEMBER_FORMER,    /* The unit has left the service, and the storage awaits its stop. */
 };
 
 /* Lists the units of a service, each after those that it is ordered after. */
@@ -63,6 +64,7 @@ struct task_context {
 struct task_request {
 	enum task_kind kind;
 	bool converts;        /* TASK_SYNC also converts the services of release 0.4.0. */
+	bool keeps_former;    /* See members_find(). */
 	uint32_t takeover_ms; /* See rf_addresses_start(). */
 	uint64_t timers;      /* TASK_LOAD_STAMPS: a bit for each member that is to start. */
 	/* These members select what TASK_OBSERVE examines. */
