@@ -138,6 +138,21 @@ static bool is_known_service(const char *name)
 	return false;
 }
 
+/*
+ * Takes over a service that was removed while no supervisor ran, so that it stops as usual. Its
+ * records in /run suffice for that, even if another release has saved its definition.
+ */
+static void add_removed_service(void *list, const char *name, const char *volume)
+{
+	char ignored[RF_SERVICE_ERROR_BYTES];
+	struct rf_service definition;
+
+	if (!is_known_service(name) && !rf_service_find(list, name) &&
+	    !rf_service_init(&definition, name, ignored) &&
+	    !rf_service_set(&definition, "volume", volume, ignored))
+		run_files_restore_fronts(add_service(&definition));
+}
+
 static bool load_services(void)
 {
 	char error[RF_SERVICE_ERROR_BYTES];
@@ -155,6 +170,7 @@ static bool load_services(void)
 			add_service(&e->service);
 		else
 			journal(SD_ERR, "%s", e->problem);
+	run_files_visit_services(add_removed_service, &list);
 	each_service (s)
 		compare_service(s, rf_service_find(&list, service_name(s)));
 	rf_service_list_free(&list);

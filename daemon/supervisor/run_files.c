@@ -2,6 +2,7 @@
 /* Reads and writes the files in /run, which never block. See run_files.h. */
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "bus.h"
+#include "daemon/lib/sys/sysfs.h"
 #include "daemon/service/attachments.h"
 #include "run_files.h"
 #include "ringfence/error.h"
@@ -91,6 +94,45 @@ void run_files_end_hold(const struct service *s)
 	if (!flock(fd, LOCK_EX | LOCK_NB))
 		unlink(path);
 	close(fd);
+}
+
+void run_files_visit_services(void (*visit)(void *ctx, const char *service, const char *volume),
+			      void *ctx)
+{
+	glob_t files = {0};
+
+	glob(run_path("*", RF_SERVICE_UNITS_FILE), 0, NULL, &files);
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		char volume[RF_NAME_BYTES + 1], *path = files.gl_pathv[i];
+
+		if (!rf_sysfs_read_line(volume, sizeof(volume), "%s", path))
+			continue;
+		*strrchr(path, '/') = 0;
+		visit(ctx, strrchr(path, '/') + 1, volume);
+	}
+	globfree(&files);
+}
+
+/* The control unit stays the last one. The unmount waits for all others. */
+void run_files_restore_fronts(struct service *s)
+{
+	const struct front_unit control = s->front[s->fronts - 1];
+	FILE *f = fopen(run_path(service_name(s), RF_SERVICE_UNITS_FILE), "re");
+	char line[PATH_MAX];
+
+	if (!f)
+		return;
+	s->fronts = 0;
+	while (s->fronts < FRONTS_MAX - 1 && fgets(line, sizeof(line), f)) {
+		struct watch *w;
+
+		line[strcspn(line, "\n")] = 0;
+		if (*line == ' ' && (w = bus_watch("%s", line + 1)) != control.watch &&
+		    w != s->volume->device_unit)
+			s->front[s->fronts++] = (struct front_unit){w, RF_LEVEL_MOUNTS};
+	}
+	s->front[s->fronts++] = control;
+	fclose(f);
 }
 
 void run_files_list_units(const struct service *s)

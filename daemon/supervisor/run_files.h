@@ -17,6 +17,11 @@ bool run_file_exists(const struct service *s, const char *file);
 bool run_files_set_ready(const struct service *s, bool is_ready);
 /* Deletes RF_SERVICE_HOLD_FILE unless it is locked. */
 void run_files_end_hold(const struct service *s);
+/* Calls `visit` with the name and the volume of each service that has RF_SERVICE_UNITS_FILE. */
+void run_files_visit_services(void (*visit)(void *ctx, const char *service, const char *volume),
+			      void *ctx);
+/* Sets the generated units of a service to those of its RF_SERVICE_UNITS_FILE. */
+void run_files_restore_fronts(struct service *s);
 /* Writes RF_SERVICE_UNITS_FILE. */
 void run_files_list_units(const struct service *s);
 

@@ -20,7 +20,6 @@
  */
 static void adopt_service(struct service *s, const struct observation *o)
 {
-	const struct rf_service *d = &s->context.service;
 	struct machine *m = s->m;
 	const bool has_devices = o->devices != RF_PART_ABSENT;
 	/* The administrator may be repairing a filesystem that was unmounted after `systemctl
@@ -33,12 +32,9 @@ static void adopt_service(struct service *s, const struct observation *o)
 	m->is_ready = s->has_ready_file && has_devices;
 	m->is_checking = false;
 	machine_on_progress(m, supervisor.now_ms);
-	part_adopt(&m->filesystems, m->is_ready || is_left_alone ? RF_PART_WORKING
-				    : d->mounts || *d->vg        ? o->filesystems
-								 : RF_PART_ABSENT);
-	part_adopt(&m->addresses, m->is_ready    ? RF_PART_WORKING
-				  : d->addresses ? o->addresses
-						 : RF_PART_ABSENT);
+	part_adopt(&m->filesystems,
+		   m->is_ready || is_left_alone ? RF_PART_WORKING : o->filesystems);
+	part_adopt(&m->addresses, m->is_ready ? RF_PART_WORKING : o->addresses);
 	m->addresses.is_outdated = true;
 	volume_adopt(s->volume, o->devices, o->devices_epoch ?: s->saved->devices_epoch);
 }

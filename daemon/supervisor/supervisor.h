@@ -97,6 +97,9 @@ enum worker_role {
 	WORKER_ROLES
 };
 
+/* A service has a unit for each mount, and for its group, its addresses and its control. */
+#define FRONTS_MAX (RF_SERVICE_ITEMS_MAX + 3)
+
 /* A generated unit whose state follows that of a level. */
 struct front_unit {
 	struct watch *watch;
@@ -119,7 +122,7 @@ struct service {
 	bool has_members, needs_members, has_check, has_ready_file;
 	struct watch *member[MEMBERS_MAX]; /* These correspond to context.members. */
 	unsigned fronts;
-	struct front_unit front[RF_SERVICE_ITEMS_MAX + 3];
+	struct front_unit front[FRONTS_MAX];
 	struct watch *target;
 	bool has_new_stamps, needs_timers;
 	char members_error[RF_SERVICE_ERROR_BYTES]; /* Is "" if the last search has succeeded.

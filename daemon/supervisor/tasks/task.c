@@ -9,6 +9,7 @@
 #include "daemon/service/attachments.h"
 #include "daemon/service/checks/probe.h"
 #include "daemon/service/checks/rehearsal.h"
+#include "daemon/service/step_records.h"
 #include "daemon/service/systemd/sync.h"
 #include "members.h"
 #include "observe.h"
@@ -79,8 +80,16 @@ static void adopt_parts(const struct rf_service *s, struct task_reply *r)
 	r->observation.devices = rf_devices_observe(s->volume, r->text);
 	r->observation.devices_epoch = rf_devices_get_epoch(s->volume);
 	close(lock);
-	r->observation.filesystems = rf_filesystems_observe(s, r->text);
-	r->observation.addresses = rf_addresses_observe(s, r->text);
+	/* The records decide whether a part exists, because the definition may no longer list
+	 * it. */
+	r->observation.filesystems =
+		access(rf_service_record(s->volume, s->name, "mounts"), F_OK)
+			? RF_PART_ABSENT
+			: rf_filesystems_observe(s, r->text);
+	r->observation.addresses =
+		access(rf_service_record(s->volume, s->name, "addresses"), F_OK)
+			? RF_PART_ABSENT
+			: rf_addresses_observe(s, r->text);
 }
 
 /* The services are loaded first, so that each valid file becomes the last valid version. */
