@@ -13,7 +13,8 @@ ifeq ($(rf_quick),)
 		tests/system/services/stop-accidents.sh tests/system/services/stop-own-units.sh tests/system/services/supervisor.sh \
 		tests/system/services/supervisor-accidents.sh tests/system/services/restarts.sh tests/system/services/checks.sh tests/system/services/remedies.sh \
 		tests/system/services/file.sh tests/system/services/setup-accidents.sh tests/system/services/stopped.sh \
-		tests/system/services/request-accidents.sh
+		tests/system/services/request-accidents.sh tests/system/services/storage-accidents.sh tests/system/services/dependents.sh \
+		tests/system/services/database-accidents.sh
 else
 	@RF_SIDE_BY_SIDE=3 tests/lib/run services $(addprefix tests/system/services/,orderly-stop.sh database.sh setup.sh parts.sh)
 endif
