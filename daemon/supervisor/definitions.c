@@ -112,13 +112,18 @@ static bool has_other_storage(const struct rf_service *a, const struct rf_servic
 static void compare_service(struct service *s, const struct rf_service_entry *e)
 {
 	const struct rf_service *now = &s->context.service;
+	const bool was_removed = s->is_removed;
 
 	free(s->changed);
 	s->changed = NULL;
 	s->is_replaced = false;
 	s->is_removed = !e || (e->is_usable && strcmp(e->service.volume, now->volume));
-	if (s->is_removed)
+	if (s->is_removed) {
+		fronts_prepare_removal(s);
 		return;
+	}
+	if (was_removed)
+		fronts_init(s);
 	if (*e->problem && strcmp(e->problem, s->file_problem))
 		journal(SD_WARNING, "%s", e->problem);
 	strcpy(s->file_problem, e->problem);

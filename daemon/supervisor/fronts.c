@@ -40,6 +40,27 @@ void fronts_init(struct service *s)
 	s->target = bus_watch("ringfence-%s.target", d->name);
 }
 
+/* The control unit stays the last one. */
+static void add_second_front(struct service *s, struct watch *w)
+{
+	const struct front_unit control = s->front[s->fronts - 1];
+
+	for (const struct front_unit *f = s->front; f < s->front + s->fronts; f++)
+		if (f->watch == w)
+			return;
+	if (s->fronts == FRONTS_MAX)
+		return;
+	s->front[s->fronts - 1] = (struct front_unit){w, RF_LEVEL_MOUNTS};
+	s->front[s->fronts++] = control;
+}
+
+void fronts_prepare_removal(struct service *s)
+{
+	add_second_front(s, s->target);
+	add_second_front(s, bus_watch("ringfence-%s-teardown.service", service_name(s)));
+	add_second_front(s, bus_watch("ringfence-%s-announce.service", service_name(s)));
+}
+
 void fronts_examine(struct service *s)
 {
 	struct watch *leader = s->volume->target;
@@ -182,6 +203,8 @@ void fronts_follow_volume(struct volume *v)
 		may_start = may_start && has_settled(s);
 	follow_part(v->device_unit, may_start && is_provided,
 		    !is_provided && may_stop_fronts(v, v->devices.stops > 1));
+	follow_part(v->cutoff_unit, false,
+		    !is_provided && unit_is_down(&v->device_unit->state));
 }
 
 bool fronts_are_stopped(const struct service *s)

@@ -17,6 +17,9 @@
 
 /* Selects the units for the definition of a service. */
 void fronts_init(struct service *s);
+/* Adds the units that follow others, because their dependencies disappear with the unit files.
+ */
+void fronts_prepare_removal(struct service *s);
 /* Turns what the administrator has done to the targets into events of the machine. */
 void fronts_examine(struct service *s);
 void fronts_follow_service(struct service *s);

@@ -74,7 +74,7 @@ struct volume {
 	unsigned updates; /* Counts the completed refreshes of the devices. */
 	bool has_update_failed;
 	struct worker worker, cutter;
-	struct watch *target, *device_unit;
+	struct watch *target, *device_unit, *cutoff_unit;
 };
 
 /* The supervisor maps this structure from a file in /run, so that its successor finds it. */
@@ -97,8 +97,8 @@ enum worker_role {
 	WORKER_ROLES
 };
 
-/* A service has a unit for each mount, and for its group, its addresses and its control. */
-#define FRONTS_MAX (RF_SERVICE_ITEMS_MAX + 3)
+/* A service has a unit for each mount, and at most six others. */
+#define FRONTS_MAX (RF_SERVICE_ITEMS_MAX + 6)
 
 /* A generated unit whose state follows that of a level. */
 struct front_unit {

@@ -38,6 +38,7 @@ struct volume *volume_get(const char *name)
 	v->role_ms = rf_boot_ms();
 	v->target = bus_watch("ringfence-leader@%s.target", name);
 	v->device_unit = bus_watch("ringfence-%s-device.service", name);
+	v->cutoff_unit = bus_watch("ringfence-%s-cutoff.service", name);
 	v->next = supervisor.volumes;
 	supervisor.volumes = v;
 	return v;
@@ -245,7 +246,8 @@ static bool is_volume_unused(const struct volume *v)
 {
 	each_service_of (v, s)
 		return false;
-	return v->devices.state == PART_DOWN && unit_is_down(&v->device_unit->state);
+	return v->devices.state == PART_DOWN && unit_is_down(&v->device_unit->state) &&
+	       unit_is_down(&v->cutoff_unit->state);
 }
 
 void volume_free_unused(void)

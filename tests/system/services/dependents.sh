@@ -95,6 +95,7 @@ remove_unsupervised() {
 	expect "the address has remained" lacks_address "$HOST"
 	expect_exit 3 on "$HOST" systemctl is-active app slow
 	must 30 "the service is forgotten" on "$HOST" test ! -e /run/ringfence-services/data
+	must 30 "the generated units stop" on "$HOST" sh -c '! systemctl is-active "ringfence-data*" "ringfence-vol0-*"'
 	define_service 'unit = app'
 	await_running
 	expect_entries slow start stop

@@ -58,7 +58,7 @@ hidden_by_parent() {
 
 # A restore commonly renames the damaged directory. The bind mount follows the old one.
 replaced_bind_source() {
-	define_service 'unit = app' 'bind = /srv/data/tables:/var/lib/tables'
+	define_service 'unit = app' 'bind = tables:/var/lib/tables'
 	must 30 "the directory is bound" on "$HOST" mountpoint /var/lib/tables
 	await_protection
 	on_leader 'ringfence stop data; mv /srv/data/tables /srv/data/damaged; mkdir /srv/data/tables
