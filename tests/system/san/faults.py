@@ -172,6 +172,15 @@ def keep_unsynced_file(inject: Callable[[Trial], object]) -> Callable[[Trial], s
     return run
 
 
+def kill_service(trial: Trial) -> None:
+    """Kill the service until it moves. The first two failures must end with a restart on the same host."""
+    for _ in range(2):
+        pid = trial.leader.run("systemctl show -P MainPID my && systemctl kill -s KILL my").strip()
+        trial.leader.wait_for(f"! systemctl show -P MainPID my | grep -xE '0|{pid}' && ringfence status --check")
+        trial.require_same_leader()
+    trial.leader.run("systemctl kill -s KILL my")
+
+
 def run_failover_test(trial: Trial) -> str:
     trial.leader.run("echo tested >/srv/data/test-note")
     report = trial.standby.query("doctor --test-failover --yes")
@@ -214,5 +223,5 @@ FAULTS: dict[str, tuple[str, Callable[[Trial], str]]] = {
     "move": ("Planned move", keep_unsynced_file(lambda trial: trial.standby.run("ringfence move data"))),
     "handover": ("Handover", keep_unsynced_file(lambda trial: trial.leader.run("ringfence handover vol0"))),
     "test": ("Failover test", run_failover_test),
-    "service": ("Service killed", keep_unsynced_file(lambda trial: trial.leader.run("systemctl kill -s KILL my"))),
+    "service": ("Service killed three times", keep_unsynced_file(kill_service)),
 }
