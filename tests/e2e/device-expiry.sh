@@ -15,6 +15,7 @@ STEP_KEYS=(unit=app)
 mkdir "$LAB/bin"
 cat >"$LAB/bin/ringfence" <<END
 #!/bin/sh
+[ "\$2" != probe ] || [ ! -e "$LAB/unreadable" ] || { echo "Input/output error" >&2; exit 74; }
 [ "\$1 \$2" = "--sys map" ] || exec "$LAB_BIN/ringfence" "\$@"
 [ "\$3" != create ] || cp -a "\$5" "/dev/mapper/\$4"
 [ "\$3" != close ] || [ ! -e "$LAB/stuck" ] || exit 1
@@ -69,7 +70,20 @@ hang_daemon() {
 	lab_suspend_process "${LAB_DAEMON[$LAB_LEADER]}"
 }
 
+# A device that cannot be read could contain a quorum area.
+refuse_unreadable_device() {
+	step $OK devices-stop
+	: >"$LAB/calls"
+	touch "$LAB/unreadable"
+	step $FAILED devices-start
+	expect_output 'Failed to check .* for a quorum area: Input/output error'
+	expect_exit 1 grep 'map create' "$LAB/calls"
+	rm "$LAB/unreadable"
+}
+
 lab_nodes 1 2
+start_device
+refuse_unreadable_device
 start_device
 must 20 "the standby is ready" lab_has_heard "$LAB_LEADER" $((3 - LAB_LEADER))
 

@@ -15,6 +15,7 @@
 #include "daemon/lib/sys/program.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "maps.h"
+#include "ringfence/control.h"
 #include "ringfence/limits.h"
 
 #define CLOSE_MS 5000
@@ -59,14 +60,19 @@ static enum rf_step_result map_lun(const char *volume, unsigned n, const char *l
 	const char *name = step_map_name(volume, n);
 	struct step_output out;
 	uint64_t epoch;
+	int status;
 
 	if (step_map_check_lun(volume, lun, text))
 		return RF_STEP_FAILED;
-	if (!step_run(STEP_ARGV("ringfence", "-q", "probe", lun), 0, &out))
+	status = step_run(STEP_ARGV("ringfence", "-q", "probe", lun), 0, &out);
+	if (!status)
 		return step_report(text, RF_STEP_FAILED_EVERYWHERE,
 				   "%s: %s contains a quorum area, which a filesystem would "
 				   "overwrite. Use fence = gate or another device.",
 				   volume, lun);
+	if (status != RF_EXIT_BAD_VALUE) /* Only this status means that there is no area. */
+		return step_fail(text, "%s: Failed to check %s for a quorum area: %s", volume,
+				 lun, out.errors);
 	if (step_check_record(
 		    rf_record_write(step_device_record(volume, n, "map"), "%s\n", name), volume,
 		    text))
