@@ -64,12 +64,14 @@ static int read_property(sd_bus_message *m, const char *name, struct unit_proper
 	if (strcmp(name, "ActiveState") && strcmp(name, "SubState") && strcmp(name, "Result"))
 		return sd_bus_message_skip(m, "v");
 	r = sd_bus_message_read(m, "v", "s", &text);
-	if (*name == 'A')
+	if (*name == 'A') {
 		p->activity = unit_parse_activity(text);
-	else if (*name == 'S')
+	} else if (*name == 'S') {
 		p->is_exited = !strcmp(text, "exited");
-	else
+		p->is_cleaning_up = !strcmp(text, "stop-post");
+	} else {
 		snprintf(p->result, sizeof(p->result), "%s", text);
+	}
 	return r;
 }
 

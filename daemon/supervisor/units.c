@@ -141,6 +141,7 @@ void units_examine(struct service *s, struct unit_summary *sum)
 		 */
 		if (w->state.now.activity > UNIT_FAILED || w->state.own_job || w->state.calls) {
 			sum->has_running = true;
+			sum->is_cleaning_up |= w->state.now.is_cleaning_up;
 			sum->running = w->name;
 			sum->pid = w->state.now.pid;
 		}

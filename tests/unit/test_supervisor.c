@@ -21,7 +21,7 @@ static struct host {
 	enum rf_step_result mount_result, unmount_result;
 	enum rf_check_result check_result;
 	bool does_start_fail, does_start_hang, does_stop_hang, does_mount_hang, makes_progress;
-	bool does_address_fail, has_user;
+	bool does_address_fail, has_user, is_cleaning_up;
 	/* These members record what has happened. */
 	enum unit_activity unit;
 	unsigned starts, stops, kills, mounts, job_starts;
@@ -94,6 +94,7 @@ static void run_for(long long ms)
 						   .has_stopped = h.unit <= UNIT_FAILED,
 						   .is_stopping = h.unit == UNIT_DEACTIVATING,
 						   .has_running = h.unit > UNIT_FAILED,
+						   .is_cleaning_up = h.is_cleaning_up,
 						   .has_user = h.has_user,
 						   .name = "app",
 						   .running = "app"};
@@ -348,6 +349,22 @@ static void a_hung_service_is_killed_and_an_unkillable_one_moves(void **state)
 	run_for(KILL_HUNG_MS);
 	assert_true(h.kills);
 	run_for(KILLED_WAIT_MS);
+	assert_state(FAILED, STOP, true);
+}
+
+static void the_cleanup_after_a_kill_gets_its_own_time_once(void **state)
+{
+	(void)state;
+	h.check_result = RF_CHECK_FAILED;
+	h.does_stop_hang = true;
+	while (!h.kills)
+		run_for(TICK_MS);
+	h.is_cleaning_up = true;
+	run_for(KILL_HUNG_MS - TICK_MS);
+	assert_int_equal(h.kills, 1);
+	assert_state(RESTARTING, CHECK, false);
+	run_for(KILLED_WAIT_MS + 1000);
+	assert_true(h.kills > 1);
 	assert_state(FAILED, STOP, true);
 }
 
@@ -637,6 +654,7 @@ int main(void)
 		ON_LEADER(a_restart_by_systemd_does_not_withdraw_the_request_to_move),
 		ON_LEADER(a_full_filesystem_or_the_key_failover_prevents_a_move),
 		ON_LEADER(a_hung_service_is_killed_and_an_unkillable_one_moves),
+		ON_LEADER(the_cleanup_after_a_kill_gets_its_own_time_once),
 		ON_LEADER(the_wait_for_a_bound_unit_becomes_a_failure),
 		ON_LEADER(a_check_that_cannot_run_restarts_nothing),
 		ON_LEADER(a_unit_that_was_stopped_by_hand_stays_stopped),

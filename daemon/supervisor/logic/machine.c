@@ -358,12 +358,19 @@ static void stop_units(const struct step *s)
 	if (m->is_ready || m->is_frozen || in->leadership == LEAD_RELEASING ||
 	    (in->is_held && m->filesystems.state == PART_DOWN) || !in->units.has_running) {
 		m->stop_ms = m->kill_ms = 0;
+		m->has_delayed_kill = false;
 		return;
 	}
 	if (!m->stop_ms)
 		m->stop_ms = s->now_ms;
 	if (!m->kill_ms || limit_ms < m->kill_ms)
 		m->kill_ms = limit_ms;
+	/* ExecStopPost= may have to end a workload outside the unit, such as a libvirt guest.
+	 */
+	if (in->units.is_cleaning_up && !m->has_delayed_kill && s->now_ms >= m->kill_ms) {
+		m->has_delayed_kill = true;
+		m->kill_ms = limit_ms;
+	}
 	s->a->stops_units = true;
 	s->a->kills_units = is_due(s, m->kill_ms);
 	if (s->a->kills_units)

@@ -45,6 +45,7 @@ struct unit_summary {
 	bool has_stopped;    /* A unit that must run is inactive, and has no pending job. */
 	bool is_stopping;    /* A unit that must run is deactivating. */
 	bool has_running;    /* Any unit of the service has yet to stop. */
+	bool is_cleaning_up; /* Such a unit runs its ExecStopPost=. */
 	bool has_user;       /* The dependents of a generated unit may still run. */
 	bool awaits_service; /* Another service, which is not ready, has one of the units. */
 	const char *name;    /* The first unit that must run and does not. */
@@ -103,6 +104,7 @@ struct machine {
 	enum rf_service_level recycle_level;
 	long long users_ms; /* The time at which the wait for `has_user` becomes a failure. */
 	long long stop_ms, kill_ms; /* The beginning of the stop of the units; the next kill. */
+	bool has_delayed_kill;      /* This stop has granted ExecStopPost= its own time. */
 
 	/* How the service does. */
 	bool has_run, is_passing, is_checking, is_full;

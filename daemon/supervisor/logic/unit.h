@@ -33,6 +33,7 @@ enum unit_event {
 struct unit_properties {
 	enum unit_activity activity;
 	bool is_exited;        /* RemainAfterExit= keeps the unit active. */
+	bool is_cleaning_up;   /* ExecStopPost= runs. */
 	bool has_ended_itself; /* The timestamps show a failed start, or an unrequested exit. */
 	bool is_condition_met;
 	uint32_t job;    /* The ID of the pending job; 0 = none. */
