@@ -183,6 +183,8 @@ machine_install_packages() {
 	local options=(install --reinstall --no-install-recommends "$@")
 	mkdir -p "$LAB/debs/partial"
 	expect_exit 0 apt-get -qy -o "Dir::Cache::archives=$LAB/debs" -o Debug::NoLocking=1 --download-only "${options[@]}"
+	# A compiler in /opt can replace libraries of Debian, which a unit with ExecPaths= then cannot map.
+	expect_exit 0 in_machine sh -c "sed -i '\,^/opt/,d' /etc/ld.so.conf.d/*.conf && ldconfig"
 	expect_exit 0 in_machine apt-get -qy -o Dir::Cache::archives=/mnt/lab/debs --no-download "${options[@]}"
 }
 
