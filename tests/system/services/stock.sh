@@ -205,7 +205,7 @@ has_idle_standby
 
 # The fence rejects the last writes, and Redis then refuses to exit.
 expect_exit 0 on "$OTHER" ringfence fence "$HOST" --wait
-expect_exit 0 on "$HOST" systemctl restart ringfenced
 serves "$OTHER" "fence request"
+expect_exit 0 on "$OTHER" systemctl restart ringfenced
 must 90 "the former leader cleans up" status_says "$OTHER" 'service .*: stopped$'
 has_idle_standby
