@@ -96,10 +96,18 @@ install_packages() {
 
 # The client uses the host's own address until the service has one.
 write_forever() {
-	local n=0
+	local n=$1
 	while sleep 0.05; do
 		! put "$(cat "$LAB/address")" $((++n)) >>"$LAB/client.log" 2>&1 || echo $n
 	done >>"$LAB/acknowledged"
+}
+
+# start_writer NUMBER: a writer can run commands only on the hosts that had booted before its start.
+start_writer() {
+	[ -z "${WRITER-}" ] || kill "$WRITER"
+	write_forever "$1" &
+	WRITER=$!
+	LAB_PIDS+=("$WRITER")
 }
 
 has_written() {
@@ -158,8 +166,7 @@ install_packages
 must 30 "a host leads" hosts_led
 echo "192.0.2.$OTHER" >"$LAB/address"
 : >"$LAB/acknowledged"
-write_forever &
-LAB_PIDS+=($!)
+start_writer 0
 serves "$OTHER" "local disk"
 
 example "$HOST" "$app"
@@ -197,6 +204,7 @@ serves "$HOST" "repeated setup"
 host_off "$HOST"
 serves "$OTHER" "power failure"
 host_on "$OTHER"
+start_writer 100000
 has_idle_standby
 
 hand_to "$OTHER"
