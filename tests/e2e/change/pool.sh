@@ -34,6 +34,22 @@ expect_locks_kept() {
 	verified
 }
 
+count_key_removals() {
+	cat "$LAB"/node?.log | grep -c " key-removed .*node=$1 "
+}
+
+has_new_key_removal() {
+	[ "$(count_key_removals "$1")" -gt "$2" ]
+}
+
+# A peer that stopped while it removes the key would leave a claim, which only an eviction can end.
+leave() {
+	local before
+	before=$(count_key_removals "$1")
+	lab_stop_node "$1"
+	must 30 "a peer removes the key of node $1" has_new_key_removal "$1" "$before"
+}
+
 expect_exit 2 change --nodes 2
 expect_output "cannot have fewer node IDs"
 expect_exit 2 change --volume-add logs
@@ -66,7 +82,8 @@ client_expect b "set four $SHARED" ".*EAGAIN"
 echo "After an offline change, the first host needs no eviction."
 client_kill a
 client_kill b
-for i in 1 2 3 4; do lab_stop_node "$i"; done
+for i in 1 2 3; do leave "$i"; done
+lab_stop_node 4
 expect_exit 0 change --offline --disks "${spare[0]}"
 lab_start_pool 3
 expect_exit 0 tool 3 lock -n "$LAB_POOL" one -- true
