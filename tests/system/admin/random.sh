@@ -360,11 +360,11 @@ has_addresses() {
 	[ "$(on "$RUNNER" ip -o address | grep -c ' 10.99.0.2[01]/')" = "$1" ]
 }
 
-# set_key ASSIGNMENT: the change must reach all members, and must not restart the application.
+# set_key ASSIGNMENT [OPTION]: the change must reach all members, and must not restart the application.
 set_key() {
 	local host starts file=etc/ringfence/services/data.conf
 	starts=$(count_starts)
-	task_on_any_member service set data "$1"
+	task_on_any_member service set data "$@"
 	for host in "${MEMBERS[@]}"; do
 		cmp "$(host_root "$host")/$file" "$(host_root "$RUNNER")/$file" || fail "the service files differ"
 	done
@@ -375,13 +375,13 @@ set_key() {
 task_set_address() {
 	set_key address+=10.99.0.21/24
 	wait_until 30 has_addresses 2 || fail "the address was not added"
-	set_key address-=10.99.0.21/24
+	set_key address-=10.99.0.21/24 --restart
 	wait_until 30 has_addresses 1 || fail "the address was not removed"
 }
 
 # Succeed if the host has joined and no member names it as the next leader.
 stays_out() {
-	on "$1" ringfence --json status | json_true '.daemon.drained and .volumes[0].role == "follower"' &&
+	on "$1" ringfence --json status | json_true '.daemon.drained_unix_ms and .volumes[0].role == "follower"' &&
 		! first_line_is "$RUNNER" "when $1 takes"
 }
 
