@@ -134,6 +134,7 @@ uint64_t rf_service_digest(const struct rf_service *s);
 /*
  * Applies KEY=VALUE, KEY+=VALUE or KEY-=VALUE to the allocated text of a file, and keeps its
  * comments and other lines. An empty VALUE restores the default. The result is not validated.
+ * Returns 0, -EINVAL, or 1 with a warning in `error` if an entry to remove was already absent.
  */
 int rf_service_edit(char **text, const char *assignment, char error[RF_SERVICE_ERROR_BYTES]);
 

@@ -351,14 +351,14 @@ int rf_service_edit(char **text, const char *assignment, char error[RF_SERVICE_E
 	edit_lines(&e, *text);
 	if (fclose(e.out))
 		abort();
-	for (unsigned i = 0; e.mode == '-' && i < service_key_count(e.key, &e.given); i++)
-		if (!e.is_present[i]) {
-			free(result);
-			service_key_format(e.key, &e.given, i, entry);
-			return rf_syntax_error(error, "The list %s has no entry %s.",
-					       e.key->name, entry);
-		}
 	free(*text);
 	*text = result;
+	for (unsigned i = 0; e.mode == '-' && i < service_key_count(e.key, &e.given); i++)
+		if (!e.is_present[i]) {
+			service_key_format(e.key, &e.given, i, entry);
+			rf_syntax_error(error, "The list %s has no entry %s.", e.key->name,
+					entry);
+			return 1;
+		}
 	return 0;
 }

@@ -208,13 +208,23 @@ static void edits_keep_the_rest(void **state)
 	}
 }
 
+static void removal_of_an_absent_entry_warns(void **state)
+{
+	char *text = strdup("unit = a b\n");
+
+	(void)state;
+	assert_int_equal(rf_service_edit(&text, "unit-=c,a", error), 1);
+	assert_string_equal(error, "The list unit has no entry c.service.");
+	assert_string_equal(text, "unit = b\n");
+	free(text);
+}
+
 static void invalid_edits_change_nothing(void **state)
 {
 	static const char *const cases[][2] = {
 		{"unit", "KEY=VALUE"},
 		{"unti=a", "Did you mean \"unit\""},
 		{"restarts+=1", "not take a list"},
-		{"unit-=c", "has no entry c.service"},
 		{"unit+=", "is empty"},
 		{"check=a\nunit = b", "one line"},
 		{"address=x", "Invalid address"},
@@ -262,6 +272,7 @@ int main(void)
 		cmocka_unit_test(errors_name_line_and_cause),
 		cmocka_unit_test(long_lines_are_not_cut),
 		cmocka_unit_test(edits_keep_the_rest),
+		cmocka_unit_test(removal_of_an_absent_entry_warns),
 		cmocka_unit_test(invalid_edits_change_nothing),
 		cmocka_unit_test(services_cannot_share_parts),
 	};

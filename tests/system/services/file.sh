@@ -101,7 +101,7 @@ expect_exit 0 on "$OTHER" ringfence --json service set web 'address += 192.0.2.2
 expect_output '"changed": *false'
 
 refused 2 'Did you mean "address"' set web adress+=192.0.2.22/24
-refused 2 'has no entry' set web address-=192.0.2.22/24
+refused 0 'Warning: .* has no entry' set web address-=192.0.2.22/24
 refused 105 'not defined' set www restarts=1
 refused 64 'KEY=VALUE' set web
 refused 0 'would change' set web restarts=1 --check

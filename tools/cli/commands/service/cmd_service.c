@@ -149,13 +149,18 @@ static struct {
 	char **item;
 } assignments;
 
-static int apply_assignments(char **text, char error[RF_SERVICE_ERROR_BYTES])
+/* An absent entry is no error, because an interrupted command may have removed it here. */
+static int apply_assignments(char **text, bool warns, char error[RF_SERVICE_ERROR_BYTES])
 {
-	int rc = 0;
+	for (int i = 0; i < assignments.count; i++) {
+		const int rc = rf_service_edit(text, assignments.item[i], error);
 
-	for (int i = 0; !rc && i < assignments.count; i++)
-		rc = rf_service_edit(text, assignments.item[i], error);
-	return rc;
+		if (rc < 0)
+			return rc;
+		if (rc && warns)
+			note("Warning: %s", error);
+	}
+	return 0;
 }
 
 /* Returns true if the file `text` is valid and has the settings of `s`. */
@@ -181,7 +186,7 @@ static int check_other_copy(const struct setup *s, const struct host *host,
 	char error[RF_SERVICE_ERROR_BYTES], *text = check_alloc(strdup(previous));
 	const bool is_compatible =
 		has_settings(text, base) || has_settings(text, &s->wanted) ||
-		(!apply_assignments(&text, error) && has_settings(text, &s->wanted));
+		(!apply_assignments(&text, false, error) && has_settings(text, &s->wanted));
 
 	free(text);
 	return is_compatible ? 0 : setup_fail_other_version(s, host, nullptr);
@@ -211,7 +216,7 @@ static int set_keys(const struct rf_service_entry *e)
 	char error[RF_SERVICE_ERROR_BYTES], origin[PATH_MAX], *text = read_text(e, false);
 	int rc = text ? 0 : fail(RF_EXIT_CONFIG, "%s", e->problem);
 
-	if (!rc && apply_assignments(&text, error))
+	if (!rc && apply_assignments(&text, true, error))
 		rc = fail(RF_EXIT_BAD_VALUE, "%s", error);
 	snprintf(origin, sizeof(origin), "%s.conf", setup.name);
 	rc = rc ?: change_service(e, text, origin);

@@ -243,7 +243,7 @@ static int edit_key(struct setup *s, const struct service_key *k)
 			service_key_format(k, &s->wanted, i, value);
 		snprintf(assignment, sizeof(assignment), "%s%s=%s", k->name, i ? "+" : "",
 			 value);
-		if (rf_service_edit(&s->text, assignment, error))
+		if (rf_service_edit(&s->text, assignment, error) < 0)
 			return fail(RF_EXIT_BAD_VALUE, "%s", error);
 	}
 	return 0;
