@@ -42,7 +42,11 @@ struct json_object *setup_write_request(const struct setup *s, const char *previ
 	return request;
 }
 
-/* Lets one step at a time change a service. The lock lasts until the process exits. */
+/*
+ * Lets one step at a time change a service. A check waits too, because the step of an
+ * interrupted command may still restore the previous definition. The lock lasts until the
+ * process exits.
+ */
 static int lock_service(const struct setup *s)
 {
 	char path[PATH_MAX];
@@ -50,7 +54,7 @@ static int lock_service(const struct setup *s)
 
 	snprintf(path, sizeof(path), RF_SERVICES_RUN_DIR "-%s.lock", s->name);
 	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	if (fd < 0 || flock(fd, LOCK_EX))
+	if (fd < 0 || flock(fd, s->is_check_only ? LOCK_SH : LOCK_EX))
 		return fail(RF_EXIT_IO, "%s: Failed to create and lock the file: %m.", path);
 	return 0;
 }
@@ -94,7 +98,7 @@ static int read_request(struct setup *s, struct json_object *doc)
 	}
 	s->oldest_kernel = (unsigned)json_row_number(request, "oldest_kernel");
 	s->owners = json_object_object_get(request, "owners");
-	rc = (s->is_check_only ? 0 : lock_service(s)) ?: setup_load_installed(s) ?: compare_with_check(s, request, doc);
+	rc = lock_service(s) ?: setup_load_installed(s) ?: compare_with_check(s, request, doc);
 	if (rc || s->is_removal)
 		return rc;
 	if (rf_service_parse(&s->wanted, s->text, strlen(s->text), s->name, error))
