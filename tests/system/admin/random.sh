@@ -69,6 +69,8 @@ follow_advice() {
 		run "$1" sh -c "${BASH_REMATCH[1]} --yes"
 	elif [[ $text =~ Unit\ app.service\ cannot\ be\ used.*run\ this\ command\ again ]]; then
 		install_app "$1"
+	elif [[ $text =~ interrupts\ it\.\ Add\ (--[a-z]+), ]]; then
+		ADVISED_OPTIONS+=("${BASH_REMATCH[1]}")
 	else
 		fail "the message gives no advice that can be followed"
 	fi || fail "the advice has failed"
@@ -100,10 +102,10 @@ is_settled() {
 
 # task HOST ARGUMENT...: run ringfence until it succeeds.
 task() {
-	local advice
+	local advice ADVISED_OPTIONS=()
 	[ $((RANDOM % 3)) != 0 ] || interrupt "$@"
 	for ((advice = 0; advice < 3; advice++)); do
-		run "$1" ringfence "${@:2}" && return
+		run "$1" ringfence "${@:2}" "${ADVISED_OPTIONS[@]}" && return
 		ADVICE=$((ADVICE + 1))
 		follow_advice "$1"
 	done
