@@ -97,7 +97,11 @@ interrupt() {
 }
 
 is_settled() {
-	find_runner && first_line_is "$RUNNER" "^data runs on $RUNNER\."
+	if find_runner; then
+		first_line_is "$RUNNER" "^data runs on $RUNNER\."
+	else
+		is_stop_shown
+	fi
 }
 
 # task HOST ARGUMENT...: run ringfence until it succeeds.
