@@ -5,6 +5,7 @@
 #include <errno.h>
 
 #include "daemon/control/server.h"
+#include "daemon/faults/cluster_view.h"
 #include "daemon/lib/format/fence_caps.h"
 #include "daemon/locks/locks.h"
 #include "daemon/metrics/rows.h"
@@ -125,6 +126,11 @@ static int backend_handle_admin(void *ctx, uint32_t verb, uint32_t volume, uint3
 	switch (verb) {
 	case RF_CTL_RESIGN:
 		e.admin.verb = RF_ADMIN_RESIGN;
+		if (node != RF_CTL_FOR_SHUTDOWN)
+			break;
+		if (!rf_volume_has_successor(&d->volume_state[volume]))
+			return -EHOSTDOWN;
+		e.admin.verb = RF_ADMIN_LEAVE_VOLUME;
 		break;
 	case RF_CTL_HANDOVER:
 		e.admin.verb = RF_ADMIN_HANDOVER;

@@ -24,21 +24,27 @@ void rf_admin_on_health(struct rf_core *c, const struct rf_event *e)
 
 void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_event *e)
 {
-	bool leads = v && rf_owns_epoch(v);
+	const bool leads = v && rf_owns_epoch(v);
+	const bool gives_up =
+		e->admin.verb <= RF_ADMIN_HANDOVER || e->admin.verb == RF_ADMIN_LEAVE_VOLUME;
 
 	/*
 	 * Refuse to resign or hand over while the volume's election records on the quorum disks
 	 * are unreadable, because no other node could take over.
 	 */
-	if (leads && !rf_claim_is_readable(c, v) && e->admin.verb <= RF_ADMIN_HANDOVER) {
+	if (leads && !rf_claim_is_readable(c, v) && gives_up) {
 		rf_emit_own_decision(c, v, RF_DECISION_RELEASE_REFUSED, v->claim.unreadable, 0);
 		return;
 	}
 
 	switch ((enum rf_admin)e->admin.verb) {
 	case RF_ADMIN_RESIGN:
+	case RF_ADMIN_LEAVE_VOLUME:
 		if (leads)
-			rf_stop_begin(c, v, RF_CAUSE_RESIGNED, 0);
+			rf_stop_begin(c, v,
+				      e->admin.verb == RF_ADMIN_RESIGN ? RF_CAUSE_RESIGNED
+								       : RF_CAUSE_SHUTDOWN,
+				      0);
 		break;
 	case RF_ADMIN_HANDOVER:
 		if (leads && !rf_super_is_pool(&c->super) && e->admin.node - 1 < c->nodes &&

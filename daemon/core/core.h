@@ -198,7 +198,9 @@ enum rf_admin {
 	RF_ADMIN_LEAVE = 14,
 	/* In a pool, remove the key of the host `node` if it has left (rule EVICT_LEFT). */
 	RF_ADMIN_REMOVE_KEY = 15,
-	RF_ADMIN_LAST = 15,
+	/* Act like RF_ADMIN_RESIGN, but record that the host is about to shut down. */
+	RF_ADMIN_LEAVE_VOLUME = 16,
+	RF_ADMIN_LAST = 16,
 };
 
 struct rf_event {

@@ -11,6 +11,7 @@
 #include "daemon/lib/sys/drain.h"
 #include "daemon/lib/log/log.h"
 #include "pause.h"
+#include "ringfence/supervision.h"
 
 static char drain_path[RF_CRASH_MARKER_BYTES];
 
@@ -96,6 +97,11 @@ int rf_pause_serve(struct daemon *d, uint32_t verb, uint32_t flags)
 {
 	int rc;
 
+	if (flags == RF_CTL_FOR_SHUTDOWN) {
+		dispatch_pause_event(d, verb == RF_CTL_PAUSE || d->pause.since_unix_ns ||
+						d->pause.drained_unix_ns);
+		return 0;
+	}
 	if (flags == RF_CTL_DRAIN && verb == RF_CTL_PAUSE) {
 		d->pause.drained_unix_ns = d->pause.drained_unix_ns ?: rf_unix_ns();
 		dispatch_pause_event(d, true);

@@ -16,29 +16,13 @@
 #include "report.h"
 #include "requests.h"
 #include "service.h"
+#include "shutdown.h"
 #include "volume.h"
 #include "ringfence/error.h"
 
 /* This time is below TimeoutStopSec= of the unit. */
 #define FINISH_MS 8000
 #define LOCK_FILE RF_SERVICES_RUN_DIR "/.lock"
-
-/*
- * At a shutdown, systemd begins to stop the daemon when the units that are ordered after it
- * have stopped. The orderly stop then need not wait for the ExecStop= of the daemon.
- */
-static void examine_shutdown(void)
-{
-	static struct watch *shutdown_target, *daemon_unit;
-
-	shutdown_target = shutdown_target ?: bus_watch("shutdown.target");
-	daemon_unit = daemon_unit ?: bus_watch("ringfenced.service");
-	if (shutdown_target->state.now.activity)
-		supervisor.is_shutdown = !unit_is_down(&shutdown_target->state);
-	if (supervisor.is_shutdown && supervisor.services &&
-	    daemon_unit->state.now.activity == UNIT_DEACTIVATING)
-		report_shutdown();
-}
 
 static long long sigterm_ms; /* Is 0 until SIGTERM has arrived. */
 
@@ -75,8 +59,8 @@ static void run_pass(void)
 	supervisor.now_ms = rf_boot_ms();
 	supervisor.wake_ms = supervisor.now_ms + RF_SUPERVISE_INTERVAL_MS;
 	bus_maintain();
-	examine_shutdown();
 	definitions_maintain();
+	shutdown_examine();
 	each_volume (v)
 		volume_examine(v);
 	each_service (s)

@@ -13,7 +13,7 @@
 /* A request to move waits at most this long for the test whether a filesystem is full. */
 #define FULL_TEST_MS 2000
 
-static struct channel reports, notices, leave;
+static struct channel reports, notices;
 static unsigned unanswered;
 static bool is_round_open; /* The end of the current round has not been sent. */
 
@@ -180,17 +180,4 @@ void report_services(void)
 		is_complete &= report_service(s);
 	if (is_round_open && is_complete)
 		is_round_open = !send_report("", NULL);
-}
-
-static void on_leave_packet(void *unused, const void *packet)
-{
-	(void)unused;
-	(void)packet;
-}
-
-void report_shutdown(void)
-{
-	if (!leave.source && !channel_open(&leave, on_leave_packet, NULL))
-		channel_send(&leave, (struct rf_ctl_request){.verb = RF_CTL_LEAVE}, "", NULL,
-			     0);
 }

@@ -5,7 +5,5 @@
 
 /* Sends the reports that have changed or are due. */
 void report_services(void);
-/* Asks the daemon to begin the orderly stop of all volumes, because the host shuts down. */
-void report_shutdown(void);
 
 #endif

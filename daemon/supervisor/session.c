@@ -138,4 +138,5 @@ void session_close(struct volume *v)
 	channel_close(&v->guard);
 	channel_close(&v->programs);
 	channel_close(&v->query);
+	channel_close(&v->resignation);
 }

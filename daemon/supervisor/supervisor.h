@@ -64,6 +64,10 @@ struct volume {
 	bool is_begun;      /* The guard session has received BEGIN, and has not sent QUIET. */
 	bool is_refused;    /* The refusal of the session has been logged. */
 
+	/* shutdown.c writes these members. */
+	struct channel resignation;
+	bool is_leaving; /* The volume is given up for an announced shutdown. */
+
 	enum leadership leadership; /* Combines `role` with the holds and a shutdown. */
 	bool is_releasing;          /* RF_LOCAL_RELEASE was requested during this stop. */
 	bool is_adopted, is_wanted;

@@ -136,6 +136,13 @@ enum rf_wanted {
 	RF_WANTED_UNMOUNTED, /* The filesystems are unmounted too. */
 };
 
+/*
+ * This value of request.node reports a shutdown that has been announced. RF_CTL_RESIGN records
+ * that cause, and fails if no other node can take over. RF_CTL_PAUSE and RF_CTL_RESUME leave an
+ * administrator's pause or drain as it is.
+ */
+#define RF_CTL_FOR_SHUTDOWN 2u
+
 #define RF_ORDER_MAINTENANCE 0x1u /* Maintenance mode suspends restarts and moves. */
 #define RF_ORDER_HAS_STANDBY 0x2u /* Another host would take over if this daemon hung. */
 /* RF_REPORT_WANTS_MOVE cannot be granted at present, so only a local retry can help. */
