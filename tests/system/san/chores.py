@@ -150,16 +150,17 @@ def boot() -> None:
 
 def setup() -> None:
     """Create two volumes on one quorum disk, and set up each service with one command."""
-    init = "ringfence init prod --hosts a,b --quorum-disk /dev/mapper/quorum --accept-key-loss --yes"
-    A.run(f"{init} --data /dev/mapper/data")
+    consent = "--accept-key-loss --yes"
+    A.run(f"ringfence init prod --hosts a,b --data /dev/mapper/data --quorum-disk /dev/mapper/quorum {consent}")
     B.run("ringfence join a")
     A.wait_for("mariadb -e 'CREATE DATABASE d; CREATE TABLE d.t (n INT); CREATE USER u; GRANT ALL ON d.* TO u'")
     run_example(A, "mariadb")
     C.run("systemd-run -u db -p StandardOutput=file:/srv/db.acks -p StandardError=file:/srv/db.errors "
           f"python3 /srv/chores_client.py db {ADDRESSES['db']}")
     with undisturbed("db"):
-        A.run(f"{init} --volume vol1 --data /dev/mapper/files")
-        run_example(A, "nfs", "--volume vol1")
+        for host, command in lab.read_setup_commands("man/ringfence-guide.7.md", "second-volume"):
+            host.run(f"{command} {consent}")
+        run_example(A, "nfs", "--volume files")
     C.run("systemd-run -u nfs -p StandardOutput=file:/srv/nfs.acks -p StandardError=file:/srv/nfs.errors "
           f"python3 /srv/chores_client.py nfs {ADDRESSES['nfs']}")
     settle()
