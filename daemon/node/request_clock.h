@@ -28,4 +28,17 @@ static inline bool rf_request_is_fresh(const struct area_state *p, uint64_t echo
 	       self.clock_ns - echo_ns <= self.net_ns - p->daemon->started_ns;
 }
 
+/*
+ * Returns the index in the configuration of the volume that a forwarded request or its reply
+ * names, or UINT32_MAX if this node must ignore the datagram. `echo_ns` is NULL for a reply.
+ */
+static inline uint32_t rf_request_find_volume(const struct area_state *p, uint32_t receiver,
+					      uint32_t number, const uint64_t *echo_ns)
+{
+	if (receiver != p->daemon->config.node || !p->joined || p->resuming || p->halted ||
+	    (echo_ns && !rf_request_is_fresh(p, *echo_ns)))
+		return UINT32_MAX;
+	return p->config_index[number];
+}
+
 #endif

@@ -160,10 +160,10 @@ bool rf_service_request_receive(struct area_state *p, const struct rf_datagram_i
 	if (rf_is_pool(p) || rf_get16(w.volume) >= p->area.super.volumes ||
 	    !is_service_request_valid(&w.request))
 		return false;
-	volume = p->config_index[rf_get16(w.volume)];
-	if (w.receiver != p->daemon->config.node || volume == UINT32_MAX || !p->joined ||
-	    p->resuming || p->halted ||
-	    (!w.is_reply && !rf_request_is_fresh(p, rf_get64(w.echo_ns))))
+	volume =
+		rf_request_find_volume(p, w.receiver, rf_get16(w.volume),
+				       w.is_reply ? nullptr : &(uint64_t){rf_get64(w.echo_ns)});
+	if (volume == UINT32_MAX)
 		return true;
 	if (!w.is_reply) {
 		w.code = (uint8_t)serve_request_as_owner(p->daemon, volume, rf_get64(w.epoch),

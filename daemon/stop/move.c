@@ -96,10 +96,10 @@ bool rf_move_receive(struct area_state *p, const struct rf_datagram_info *from,
 	memcpy(&w, message, sizeof(w));
 	if (rf_is_pool(p) || rf_get16(w.volume) >= p->area.super.volumes || !w.next_leader)
 		return false;
-	volume = p->config_index[rf_get16(w.volume)];
-	if (w.receiver != p->daemon->config.node || volume == UINT32_MAX || !p->joined ||
-	    p->resuming || p->halted ||
-	    (!w.is_reply && !rf_request_is_fresh(p, rf_get64(w.echo_ns))))
+	volume =
+		rf_request_find_volume(p, w.receiver, rf_get16(w.volume),
+				       w.is_reply ? nullptr : &(uint64_t){rf_get64(w.echo_ns)});
+	if (volume == UINT32_MAX)
 		return true;
 	if (!w.is_reply) {
 		w.code = (uint8_t)serve_move_as_owner(p->daemon, volume, rf_get64(w.epoch),
