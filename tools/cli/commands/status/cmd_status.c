@@ -210,7 +210,7 @@ static void print_service_note(const struct status_service *service)
 	const char *unit = status_find_value(service->object, "unit")->text,
 		   *text = status_find_value(service->object, "text")->text;
 
-	printf("%s: service %s: %s%s%s%s%s\n", service->volume, service->name,
+	printf("On this host, %s: service %s: %s%s%s%s%s\n", service->volume, service->name,
 	       status_find_value(service->object, "state")->text, *unit ? ": " : "", unit,
 	       *text ? ": " : "", text);
 }
