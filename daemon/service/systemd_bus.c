@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Connects to systemd over D-Bus. See systemd_bus.h. */
+#include <argz.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -268,6 +269,38 @@ char **rf_bus_get_members(struct rf_bus_object *o)
 	*end = NULL;
 	rf_bus_free_list(wanted);
 	return members;
+}
+
+int rf_bus_precedes_daemon(sd_bus *bus, const char *unit)
+{
+	char *queue = nullptr;
+	size_t bytes = 0;
+	int rc = 0;
+
+	if (argz_add(&queue, &bytes, unit))
+		abort();
+	for (size_t at = 0; !rc && at < bytes; at += strlen(queue + at) + 1) {
+		struct rf_bus_object o = {.bus = bus};
+		char *path, **later;
+
+		if (sd_bus_path_encode(RF_SYSTEMD_PATH "/unit", queue + at, &path) < 0)
+			abort();
+		o.path = path;
+		later = rf_bus_get_list(&o, "Unit.Before");
+		rc = o.has_failed ? -EIO : rf_bus_list_has(later, "ringfenced.service");
+		for (char **name = later; name && *name; name++) {
+			const char *queued = queue;
+
+			while (queued && strcmp(queued, *name))
+				queued = argz_next(queue, bytes, queued);
+			if (!queued && argz_add(&queue, &bytes, *name))
+				abort();
+		}
+		rf_bus_free_list(later);
+		free(path);
+	}
+	free(queue);
+	return rc;
 }
 
 bool rf_bus_list_has(char *const *list, const char *item)

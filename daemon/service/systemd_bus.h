@@ -96,6 +96,9 @@ bool rf_bus_refers_to_directory(struct rf_bus_object *o, const char *directory);
 bool rf_bus_is_umbrella(struct rf_bus_object *o);
 /* Lists the services that a unit both starts and stops. */
 char **rf_bus_get_members(struct rf_bus_object *o);
+/* Returns 1 if a chain of Before= leads from a unit to ringfenced.service, 0 if not, or -EIO.
+ */
+int rf_bus_precedes_daemon(sd_bus *bus, const char *unit);
 bool rf_bus_list_has(char *const *list, const char *item);
 void rf_bus_free_list(char **list);
 

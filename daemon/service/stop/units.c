@@ -244,13 +244,18 @@ static bool has_running_successor(const struct unit_step *s, const struct rf_bou
 	return false;
 }
 
-/* Starts the next of the stop jobs that systemd has queued behind an abandoned unit. */
-static void bypass_abandoned_programs(struct unit_step *s)
+/*
+ * Starts the next of the stop jobs that systemd has queued behind an abandoned unit, or behind
+ * the stop of the daemon, which in turn waits for these jobs.
+ */
+static void bypass_blocked_jobs(struct unit_step *s)
 {
-	if (!s->has_abandoned || !s->running || s->running->is_deactivating)
+	if (!s->running || s->running->is_deactivating)
 		return;
 	rf_each_unit (&s->list, u)
-		if (u->kind == s->kind && u->is_running && !has_running_successor(s, u))
+		if (u->kind == s->kind && u->is_running && !has_running_successor(s, u) &&
+		    (s->has_abandoned ||
+		     (u->is_stopping && rf_bus_precedes_daemon(s->bus, u->name) > 0)))
 			rf_bus_call_manager(s->bus, "StopUnit", NULL, "ss", u->name,
 					    "ignore-dependencies");
 }
@@ -268,7 +273,7 @@ void rf_units_stop_programs(struct rf_unit_stop *stop)
 		if (has_replied) {
 			reply_ms = now_ms;
 			abandon_unkillable_programs(&s, now_ms);
-			bypass_abandoned_programs(&s);
+			bypass_blocked_jobs(&s);
 		}
 		if (!limit_ms && s.running && now_ms - start_ms >= UNLIMITED_STOP_MS &&
 		    has_unlimited_stop(&s))

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Writes and replaces the drop-ins of the units of each service. See guards.h. */
-#include <argz.h>
 #include <errno.h>
 #include <fnmatch.h>
 #include <glob.h>
@@ -74,34 +73,15 @@ static char **query_related_units(sd_bus *bus, struct members *m, const char *un
 }
 
 /*
- * Returns true if a chain of Before= leads from a unit to the daemon. Ordering such a unit
- * after the daemon would form a cycle, which systemd breaks at each boot by deleting any of its
- * jobs (transaction_verify_order_one() in its transaction.c).
+ * Ordering such a unit after the daemon would form a cycle, which systemd breaks at each boot
+ * by deleting any of its jobs (transaction_verify_order_one() in its transaction.c).
  */
 static bool precedes_daemon(sd_bus *bus, struct members *m, const char *unit)
 {
-	char *queue = NULL;
-	size_t bytes = 0;
-	bool is_found = false;
+	const int rc = rf_bus_precedes_daemon(bus, unit);
 
-	if (argz_add(&queue, &bytes, unit))
-		abort();
-	for (size_t at = 0; !is_found && at < bytes; at += strlen(queue + at) + 1) {
-		char **later = query_related_units(bus, m, queue + at, "Unit.Before");
-
-		is_found = rf_bus_list_has(later, "ringfenced.service");
-		for (char **name = later; name && *name; name++) {
-			const char *queued = queue;
-
-			while (queued && strcmp(queued, *name))
-				queued = argz_next(queue, bytes, queued);
-			if (!queued && argz_add(&queue, &bytes, *name))
-				abort();
-		}
-		rf_bus_free_list(later);
-	}
-	free(queue);
-	return is_found;
+	m->is_complete &= rc >= 0;
+	return rc > 0;
 }
 
 /* A unit that precedes the daemon serves the host, so it belongs to a service only if listed.

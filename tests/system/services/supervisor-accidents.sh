@@ -131,6 +131,24 @@ supervisor_killed_during_reboot() {
 	reboot_during "$KILL_SUPERVISOR"
 }
 
+# systemd orders the stop of this unit after that of the daemon, which waits for the unit.
+reboot_with_early_unit() {
+	add_unit early.service '[Unit]' DefaultDependencies=no Before=ringfenced.service '[Service]' 'ExecStart=sleep infinity' \
+		"ExecStop=sh -c 'echo early >>/srv/data/log'"
+	define_service 'unit = early' 'unit = app'
+	must 30 "the early unit runs" on "$HOST" systemctl -q is-active early
+	await_protection
+	on_leader ': >/srv/data/log'
+	on "$HOST" systemctl reboot 2>/dev/null
+	must 30 "host $HOST goes down" lab_has_exited "${MACHINE_PID[$HOST]}"
+	host_off "$HOST"
+	expect_move
+	expect_log stop early start
+	host_on "$OTHER"
+	define_service 'unit = app'
+}
+
 [ $# != 0 ] || set -- crash_during_restarts crashed_dependency maintenance_without_supervisor supervisor_returns_during_move \
-	reboot_with_netdev supervisor_killed_during_reboot power_failure_without_supervisor old_filesystem_without_hooks fence_during_blocked_mount
+	reboot_with_netdev supervisor_killed_during_reboot reboot_with_early_unit power_failure_without_supervisor \
+	old_filesystem_without_hooks fence_during_blocked_mount
 run_steps "$@"
