@@ -98,6 +98,9 @@ int rf_pause_serve(struct daemon *d, uint32_t verb, uint32_t flags)
 	int rc;
 
 	if (flags == RF_CTL_FOR_SHUTDOWN) {
+		if (verb == RF_CTL_PAUSE && d->pause.is_for_shutdown)
+			return 0;
+		d->pause.is_for_shutdown = verb == RF_CTL_PAUSE;
 		dispatch_pause_event(d, verb == RF_CTL_PAUSE || d->pause.since_unix_ns ||
 						d->pause.drained_unix_ns);
 		return 0;
@@ -124,7 +127,7 @@ void rf_pause_restore(struct daemon *d)
 		rf_log(RF_LOG_WARNING,
 		       "This node was paused before the daemon restarted and does not "
 		       "campaign. Run `ringfence resume` to end the pause.");
-	else
+	else if (!d->pause.is_for_shutdown)
 		return;
 	dispatch_pause_event(d, true);
 }

@@ -138,6 +138,7 @@ int main(int argc, char **argv)
 			rf_error_text(-rc));
 		return EXIT_FAILURE;
 	}
+	shutdown_adopt();
 	rc = create_loop();
 	if (rc >= 0) {
 		sd_notify(0, "READY=1");

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Follows the announcement and the progress of a shutdown. See shutdown.h. */
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "bus.h"
@@ -10,14 +11,19 @@
 
 #define LOGIND "org.freedesktop.login1"
 #define LOGIND_PATH "/org/freedesktop/login1"
+/* logind refuses the lock with this error for as long as it carries out a shutdown. */
+#define IN_PROGRESS LOGIND ".OperationInProgress"
 #define LOCK_RETRY_MS 60000
+#define ANNOUNCED_RETRY_MS 1000
+/* This file passes `is_paused` to the next supervisor, which may have to end the pause. */
+#define PAUSE_FILE RF_SERVICES_RUN_DIR "/.paused"
 /* The shutdown waits this long for the next leader, whose start may share its processors. */
 #define SUCCESSOR_MS 2000
 
 static sd_bus *system_bus;
 static int inhibitor_fd = -1;
-static long long lock_retry_ms;
-/* These hold the last signal of logind, and what the daemon has been told. */
+static long long lock_request_ms = -LOCK_RETRY_MS;
+/* These hold the last signal or reply of logind, and what the daemon has been told. */
 static bool is_announced, is_paused;
 
 static void ignore_packet(void *, const void *)
@@ -35,11 +41,13 @@ static int on_inhibit_reply(sd_bus_message *m, void *, sd_bus_error *)
 {
 	int fd;
 
+	if (!supervisor.is_shutdown)
+		is_announced = sd_bus_message_is_method_error(m, IN_PROGRESS) > 0;
+	supervisor.has_news = true;
 	if (sd_bus_message_is_method_error(m, nullptr) || sd_bus_message_read(m, "h", &fd) <= 0)
 		return 0;
 	release_inhibitor();
 	inhibitor_fd = fcntl(fd, F_DUPFD_CLOEXEC, 3);
-	supervisor.has_news = true;
 	return 0;
 }
 
@@ -49,7 +57,7 @@ static int on_prepare_for_shutdown(sd_bus_message *m, void *, sd_bus_error *)
 
 	if (sd_bus_message_read(m, "b", &begins) > 0)
 		is_announced = begins;
-	lock_retry_ms = 0;
+	lock_request_ms = -LOCK_RETRY_MS;
 	supervisor.has_news = true;
 	return 0;
 }
@@ -68,14 +76,19 @@ static bool connect_to_logind(void)
 					 on_prepare_for_shutdown, nullptr, nullptr) >= 0;
 }
 
-/* Without the connection, the lock would delay a shutdown whose announcement is lost. */
+/*
+ * Without the connection, the lock would delay a shutdown whose announcement is lost. The
+ * request also tests an announcement, because a restarted logind drops it without a signal.
+ */
 static void maintain_inhibitor(void)
 {
 	if (!supervisor.services || !system_bus || sd_bus_is_open(system_bus) <= 0)
 		release_inhibitor();
-	if (!supervisor.services || inhibitor_fd >= 0 || !has_time_come(lock_retry_ms))
+	if ((!supervisor.services && !is_announced) || inhibitor_fd >= 0 ||
+	    !has_time_come(lock_request_ms +
+			   (is_announced ? ANNOUNCED_RETRY_MS : LOCK_RETRY_MS)))
 		return;
-	lock_retry_ms = supervisor.now_ms + LOCK_RETRY_MS;
+	lock_request_ms = supervisor.now_ms;
 	if (connect_to_logind())
 		sd_bus_call_method_async(system_bus, nullptr, LOGIND, LOGIND_PATH,
 					 LOGIND ".Manager", "Inhibit", on_inhibit_reply,
@@ -96,18 +109,29 @@ static void on_resignation_packet(void *volume, const void *packet)
 	supervisor.has_news = true;
 }
 
-/* The pause keeps two hosts that shut down together from starting each other's services. */
+/*
+ * The pause keeps two hosts that shut down together from starting each other's services. It is
+ * repeated, because a restart of the daemon ends it.
+ */
 static void report_announcement(void)
 {
 	static struct channel requests;
+	static long long repeat_ms;
 	struct rf_ctl_request q = {.verb = is_announced ? RF_CTL_PAUSE : RF_CTL_RESUME,
 				   .node = RF_CTL_FOR_SHUTDOWN};
 
-	if (is_paused == is_announced ||
+	if ((is_paused == is_announced && (!is_paused || !has_time_come(repeat_ms))) ||
 	    (!requests.source && channel_open(&requests, ignore_packet, nullptr)) ||
 	    !channel_send(&requests, q, "", nullptr, 0))
 		return;
+	repeat_ms = supervisor.now_ms + ANNOUNCED_RETRY_MS;
+	if (is_paused == is_announced)
+		return;
 	is_paused = is_announced;
+	if (is_paused)
+		mknod(PAUSE_FILE, S_IFREG | 0600, 0);
+	else
+		unlink(PAUSE_FILE);
 	q.verb = RF_CTL_RESIGN;
 	each_volume (v) {
 		channel_close(&v->resignation);
@@ -150,12 +174,17 @@ static void follow_stop_jobs(void)
 			     0);
 }
 
+void shutdown_adopt(void)
+{
+	is_announced = is_paused = !access(PAUSE_FILE, F_OK);
+}
+
 void shutdown_examine(void)
 {
 	follow_stop_jobs();
 	report_announcement();
-	if (!is_announced && !supervisor.is_shutdown)
-		maintain_inhibitor();
-	else if (!is_any_service_moving())
+	if ((is_announced || supervisor.is_shutdown) && !is_any_service_moving())
 		release_inhibitor();
+	if (!supervisor.is_shutdown)
+		maintain_inhibitor();
 }

@@ -11,6 +11,8 @@
 #ifndef RF_DAEMON_SUPERVISOR_SHUTDOWN_H
 #define RF_DAEMON_SUPERVISOR_SHUTDOWN_H
 
+/* Takes over the pause that a previous supervisor has requested. */
+void shutdown_adopt(void);
 /* Updates supervisor.is_shutdown, and sends the daemon the requests that are due. */
 void shutdown_examine(void);
 

@@ -91,6 +91,36 @@ shutdown_fails() {
 	expect_exit 0 on "$OTHER" systemctl unmask --runtime reboot.target
 }
 
+is_paused() {
+	on "$1" ringfence nodes | grep -q paused
+}
+
+# The pause must last as long as the announcement, which a restart of logind drops without a signal.
+restarts_during_announcement() {
+	start_logind
+	delay_shutdown "$HOST"
+	on_leader 'systemctl reboot'
+	expect_move
+	expect_exit 0 on "$OTHER" systemctl restart ringfenced
+	must 30 "the new daemon is paused" is_paused "$OTHER"
+	expect_exit 0 on "$OTHER" systemctl restart ringfence-supervisor
+	never 2 "the new supervisor has ended the pause" on "$OTHER" sh -c '! ringfence nodes | grep -q paused'
+	expect_exit 0 on "$OTHER" sh -ec 'systemctl stop ringfence-supervisor; systemctl restart systemd-logind
+		systemctl stop delay; systemctl start ringfence-supervisor'
+	await_protection
+	expect_log stop start
+}
+
+logind_forgets_the_shutdown() {
+	start_logind
+	delay_shutdown "$HOST"
+	on_leader 'systemctl reboot'
+	expect_move
+	expect_exit 0 on "$OTHER" sh -ec 'systemctl restart systemd-logind; systemctl stop delay'
+	must 30 "host $OTHER has an inhibitor lock again" has_lock "$OTHER"
+	await_protection
+}
+
 # The stop outlasts the delay, and the shutdown must wait for it as for any other unit.
 slow_stop() {
 	start_logind
@@ -105,5 +135,6 @@ slow_stop() {
 	host_on "$OTHER"
 }
 
-[ $# != 0 ] || set -- moves_before_the_shutdown both_shut_down shutdown_fails slow_stop
+[ $# != 0 ] || set -- moves_before_the_shutdown both_shut_down shutdown_fails restarts_during_announcement \
+	logind_forgets_the_shutdown slow_stop
 run_steps "$@"
