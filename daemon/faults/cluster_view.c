@@ -256,9 +256,11 @@ void rf_get_volume_verdict(struct rf_verdict *verdict, const struct volume_state
 bool rf_volume_has_successor(const struct volume_state *m)
 {
 	struct rf_verdict_input in;
+	struct rf_core_self self;
 
+	rf_core_self(rf_node_core(m->area_state->node), &self);
 	get_verdict_input(&in, m);
-	return rf_verdict_has_successor(&in);
+	return !(self.health & RF_HEALTH_MAINTENANCE) && rf_verdict_has_successor(&in);
 }
 
 void rf_get_node_problem(char name[RF_WIRE_FAULT_BYTES], const struct area_state *p,

@@ -224,7 +224,7 @@ static void get_orders(struct rf_service_orders *o, const struct volume_state *m
 		   (m->no_handover_reason ? RF_ORDER_STAYS : 0) |
 		   (types & RF_WIRE_USES_EXT4 ? RF_ORDER_USES_EXT4 : 0) |
 		   (types & RF_WIRE_USES_XFS ? RF_ORDER_USES_XFS : 0);
-	if (o->epoch && !(o->flags & RF_ORDER_MAINTENANCE) && rf_volume_has_successor(m))
+	if (o->epoch && rf_volume_has_successor(m))
 		o->flags |= RF_ORDER_HAS_STANDBY;
 	if (!o->epoch && leader && leader->state == RF_RUN_RUNNING) {
 		o->flags |= RF_ORDER_RUNS_ELSEWHERE;

@@ -78,6 +78,18 @@ both_shut_down() {
 	host_on "$OTHER"
 }
 
+# Maintenance mode lets no other host take over, so an early stop would only lengthen the outage.
+shutdown_in_maintenance() {
+	start_logind
+	delay_shutdown "$HOST"
+	on_leader 'ringfence maintenance on --for 10min --reason test'
+	must 30 "the mode is in force" service_is '.protection_cause == "maintenance"'
+	on_leader 'systemctl reboot'
+	must 30 "the leader releases its lock" lacks_lock "$HOST"
+	expect_undisturbed
+	on_leader 'systemctl restart systemd-logind; systemctl stop delay; ringfence maintenance off'
+}
+
 # systemd refuses the job, and logind then withdraws its announcement.
 shutdown_fails() {
 	start_logind
@@ -136,5 +148,5 @@ slow_stop() {
 }
 
 [ $# != 0 ] || set -- moves_before_the_shutdown both_shut_down shutdown_fails restarts_during_announcement \
-	logind_forgets_the_shutdown slow_stop
+	logind_forgets_the_shutdown shutdown_in_maintenance slow_stop
 run_steps "$@"
