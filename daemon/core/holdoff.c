@@ -97,19 +97,19 @@ void rf_holdoff_on_handover(const struct rf_core *c, struct volume *v, uint32_t 
 }
 
 /*
- * Return true if this node gave up the volume voluntarily and the next leader has since failed.
- * This node may then campaign at once, without first letting the other nodes try (rule RANK).
+ * Return true if this node gave up the volume voluntarily and another node has taken it. The
+ * hold-off has then served its purpose, and would only delay the next failover (rule RANK).
  */
-static bool has_next_leader_failed(const struct rf_core *c, const struct volume *v)
+static bool has_next_leader(const struct rf_core *c, const struct volume *v)
 {
 	return (v->closing.cause == RF_CAUSE_RESIGNED ||
 		v->closing.cause == RF_CAUSE_HANDOVER) &&
 	       v->claim.owner != c->me && v->claim.epoch > v->leadership.epoch &&
-	       v->claim.state == RF_EPOCH_CLAIMED && rf_is_leaderless(c, v);
+	       v->claim.state == RF_EPOCH_CLAIMED;
 }
 
 void rf_holdoff_advance(const struct rf_core *c, struct volume *v)
 {
-	if (c->now < v->holdoff.until_ns && has_next_leader_failed(c, v))
+	if (c->now < v->holdoff.until_ns && has_next_leader(c, v))
 		v->holdoff.until_ns = 0;
 }
