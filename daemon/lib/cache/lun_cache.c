@@ -202,6 +202,29 @@ int rf_lun_settle(const char *path, struct rf_lun_release release)
 	return rf_lun_visit(path, settle_device, &release);
 }
 
+/* In Linux 6.1, each bio-based map of device-mapper reports that its statistics are off. */
+static uint64_t count_lower_requests(const char *name)
+{
+	const struct dirent *entry;
+	uint64_t sum = UINT64_MAX;
+	char path[PATH_MAX];
+	DIR *list;
+
+	snprintf(path, sizeof(path), "/sys/class/block/%s/slaves", name);
+	list = opendir(path);
+	while (list && (entry = readdir(list))) {
+		const uint64_t count = *entry->d_name == '.'
+					       ? UINT64_MAX
+					       : rf_lun_count_requests(entry->d_name);
+
+		if (count != UINT64_MAX)
+			sum = sum == UINT64_MAX ? count : sum + count;
+	}
+	if (list)
+		closedir(list);
+	return sum;
+}
+
 uint64_t rf_lun_count_requests(const char *name)
 {
 	struct write_counts w;
@@ -210,7 +233,9 @@ uint64_t rf_lun_count_requests(const char *name)
 	if (!*name)
 		return 0;
 	read_counters(name, "queue/iostats", &has_counters, 1);
-	return !has_counters ? UINT64_MAX : count_writes(name, &w) ? 0 : w.completed;
+	if (!has_counters)
+		return count_lower_requests(name);
+	return count_writes(name, &w) ? 0 : w.completed;
 }
 
 uint64_t rf_lun_get_progress(const char *path)

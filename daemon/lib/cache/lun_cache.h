@@ -30,8 +30,9 @@ typedef int rf_lun_action(int fd, const char *path, const char *name, void *arg)
 int rf_lun_visit(const char *path, rf_lun_action *action, void *arg);
 
 /*
- * Returns the number of requests that the device with this kernel name has completed, or
- * UINT64_MAX if its I/O statistics are turned off.
+ * Returns the number of requests that the device with this kernel name has completed. If its
+ * I/O statistics are turned off, the devices below it count. Returns UINT64_MAX if none has
+ * any.
  */
 uint64_t rf_lun_count_requests(const char *name);
 /* Returns 0 if no I/O is pending, and otherwise a value that changes when one completes. */

@@ -2,6 +2,7 @@
 /* Reads the processes of units from systemd and from proc(5). See processes.h. */
 #include <fnmatch.h>
 #include <glob.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -168,6 +169,7 @@ uint64_t processes_find_dead(const struct members *list, uint64_t exited)
 	return dead;
 }
 
+/* Returns UINT64_MAX if a device has no statistics. A recovery may then be reading it. */
 static uint64_t count_volume_requests(const char *volume)
 {
 	char path[PATH_MAX];
@@ -177,8 +179,9 @@ static uint64_t count_volume_requests(const char *volume)
 	snprintf(path, sizeof(path), "/dev/ringfence/%s/*", volume);
 	glob(path, 0, NULL, &links);
 	for (size_t i = 0; i < links.gl_pathc; i++)
-		if (realpath(links.gl_pathv[i], path))
-			requests += rf_lun_count_requests(basename(path));
+		if (realpath(links.gl_pathv[i], path) &&
+		    ckd_add(&requests, requests, rf_lun_count_requests(basename(path))))
+			requests = UINT64_MAX;
 	globfree(&links);
 	return requests;
 }
@@ -224,6 +227,7 @@ bool processes_make_progress(const struct task_context *c, bool is_starting)
 	}
 	if (is_starting && last.time_ms)
 		has_progress =
+			now.requests == UINT64_MAX ||
 			has_grown(last.cpu_ns, now.cpu_ns, ms * 10000 * PROGRESS_CPU_PERCENT) ||
 			has_grown(last.requests, now.requests,
 				  ms * PROGRESS_REQUESTS_PER_S / 1000) ||

@@ -150,6 +150,17 @@ part_reservation() {
 	comes_back /srv/files
 }
 
+# A process outside the unit reads, as the kernel does in a recovery. The map of Linux 6.1 has no statistics.
+outlasts_start_timeout() {
+	printf '%s\n' '[Service]' Type=oneshot RemainAfterExit=yes 'ExecStart=sleep 15' >/etc/systemd/system/slow.service
+	systemctl daemon-reload
+	systemd-run -q -u reader sh -c 'while dd if=/dev/ringfence/vol0/1 of=/dev/null bs=4k count=200 iflag=direct status=none; do sleep 0.2; done'
+	check "a slow start with I/O succeeds" ringfence service set files unit+=slow start-timeout=6s check=true --restart
+	check "at the first attempt" not journalctl -q -u ringfence-supervisor --grep 'made no progress'
+	systemctl stop reader
+	check "the unit is removed" ringfence service set files unit-=slow start-timeout= check= --restart
+}
+
 # The daemon hangs, so it reports no end. The lease is 10 s, and systemd would end the daemon after 20 s.
 # The supervisor is stopped, because it would unmount the filesystem, and the writer would continue on the local disk.
 part_expiry() {
@@ -157,6 +168,7 @@ part_expiry() {
 	area "device = $(disk 1)" 'fence = expiry'
 	lead
 	check "the plain example" bash -e /mnt/lab/plain
+	outlasts_start_timeout
 	echo "$part" | dd of=/srv/files/kept conv=fsync status=none
 	daemon=$(systemctl show --property MainPID --value ringfenced)
 	systemctl stop ringfence-supervisor
