@@ -13,9 +13,10 @@
 
 /*
  * The timeout for D-Bus calls to systemd is short, because the process that runs the hook
- * scripts can do nothing else during a call.
+ * scripts can do nothing else during a call. It must still outlast the work that a
+ * takeover gives systemd, because the script would then wait for systemd too.
  */
-#define BUS_TIMEOUT_MS 100u
+#define BUS_TIMEOUT_MS 500u
 /*
  * After a D-Bus failure, the hook runner avoids D-Bus for this long. Otherwise it would wait
  * for the D-Bus timeout once per volume.
