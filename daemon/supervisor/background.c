@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "background.h"
+#include "service.h"
 #include "run_files.h"
 #include "units.h"
 #include "worker.h"
@@ -13,8 +14,6 @@
 #define PREPARATION_INTERVAL_MS 60000
 /* A task that blocks for this long beyond its own limits loses its process. */
 #define STUCK_MS 60000
-/* The periodic tasks wait this long for a start or a stop, which needs the CPU. */
-#define QUIET_MS 3000
 
 static const char *const worker_names[WORKER_ROLES] = {
 	[WORKER_STORAGE] = "ringfence-mount",  [WORKER_ADDRESSES] = "ringfence-ip",
@@ -150,17 +149,11 @@ void background_collect(struct service *s)
 		end_stuck_task(s, role);
 }
 
-static bool is_in_a_hurry(const struct service *s)
-{
-	return (s->m->state == RF_RUN_STARTING || s->m->state == RF_RUN_STOPPING) &&
-	       !has_time_come(s->m->since_ms + QUIET_MS);
-}
-
 static bool is_task_due(const struct service *s, enum worker_role role, long long interval_ms)
 {
 	const struct worker *w = &s->worker[role];
 
-	return worker_is_idle(w) && !is_in_a_hurry(s) &&
+	return worker_is_idle(w) && !service_is_in_a_hurry(s) &&
 	       (!w->start_ms || has_time_come(w->start_ms + interval_ms));
 }
 
@@ -209,7 +202,7 @@ static void submit_check_task(struct service *s)
 static void submit_rehearsal_task(struct service *s)
 {
 	if (!s->is_prepared || supervisor.is_shutdown ||
-	    !worker_is_idle(&s->worker[WORKER_REHEARSAL]) || is_in_a_hurry(s))
+	    !worker_is_idle(&s->worker[WORKER_REHEARSAL]) || service_is_in_a_hurry(s))
 		return;
 	if (has_time_come(s->next_rehearsal_ms)) {
 		s->next_rehearsal_ms = supervisor.now_ms + REHEARSAL_INTERVAL_MS;

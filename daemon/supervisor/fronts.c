@@ -7,10 +7,10 @@
 
 #include "bus.h"
 #include "fronts.h"
+#include "service.h"
 
 /* Each of these units runs a process, which should not compete with a takeover for the CPU. */
-#define STOP_DELAY_MS 1000
-#define START_DELAY_MS 3000
+#define STOP_DELAY_MS 2000
 #define RETRY_MS 30000
 
 static void add_front(struct service *s, enum rf_service_level level, struct watch *w)
@@ -138,11 +138,6 @@ static void follow_part(struct watch *w, bool should_start, bool should_stop)
 		request_front_job(w, activity == UNIT_ACTIVE);
 }
 
-static bool has_settled(const struct service *s)
-{
-	return s->m->state != RF_RUN_STARTING || has_time_come(s->m->since_ms + START_DELAY_MS);
-}
-
 static bool may_stop_fronts(const struct volume *v, bool has_parts)
 {
 	return v->leadership == LEAD_ACTIVE ||
@@ -174,7 +169,8 @@ static bool is_front_provided(const struct watch *w)
 
 void fronts_follow_service(struct service *s)
 {
-	const bool may_start = s->volume->leadership == LEAD_ACTIVE && has_settled(s);
+	const bool may_start =
+		s->volume->leadership == LEAD_ACTIVE && !service_is_in_a_hurry(s);
 	const bool may_stop = may_stop_fronts(s->volume, machine_has_parts(s->m));
 	const struct watch *control = s->front[s->fronts - 1].watch;
 
@@ -200,7 +196,7 @@ void fronts_follow_volume(struct volume *v)
 	bool may_start = v->leadership == LEAD_ACTIVE;
 
 	each_service_of (v, s)
-		may_start = may_start && has_settled(s);
+		may_start = may_start && !service_is_in_a_hurry(s);
 	follow_part(v->device_unit, may_start && is_provided,
 		    !is_provided && may_stop_fronts(v, v->devices.stops > 1));
 	follow_part(v->cutoff_unit, false,
