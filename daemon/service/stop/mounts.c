@@ -116,6 +116,16 @@ static bool is_process_gone(int rc)
 	return rc == -ENOENT || rc == -ESRCH || rc == -EINVAL || rc == -EACCES;
 }
 
+/* A kernel thread has no program (proc_exe_link() in fs/proc/base.c), and no view of its own.
+ */
+static bool has_program(pid_t pid)
+{
+	char link[32], first;
+
+	snprintf(link, sizeof(link), "/proc/%d/exe", (int)pid);
+	return readlink(link, &first, 1) >= 0 || errno != ENOENT;
+}
+
 int rf_mounts_load(struct rf_mounts *mounts)
 {
 	struct mount_scan s = {.mounts = mounts, .own_namespace = read_mount_namespace("self")};
@@ -130,7 +140,8 @@ int rf_mounts_load(struct rf_mounts *mounts)
 		int rc;
 
 		s.pid = atoi(e->d_name);
-		s.namespace = s.pid > 0 ? read_mount_namespace(e->d_name) : 0;
+		s.namespace =
+			s.pid > 0 && has_program(s.pid) ? read_mount_namespace(e->d_name) : 0;
 		rc = s.namespace ? add_process_mounts(&s) : 0;
 		if (!error && !is_process_gone(rc))
 			error = rc;
