@@ -180,6 +180,17 @@ static void write_target_units(struct generator *g)
 	append(g, ONESHOT "ExecStop=-\"%s\" down service %s\n", g->supervisor, name);
 }
 
+/* The services do not wait for the check of the leadership, so it yields to their mounts. */
+static void lower_check_priority(struct generator *g)
+{
+	char name[RF_SERVICE_UNIT_BYTES];
+
+	snprintf(name, sizeof(name), "ringfence-is-leader@%s.service.d/ringfence.conf",
+		 g->service->volume);
+	select_file(g, name);
+	write_file(g, "we", "[Service]\nCPUWeight=20\n");
+}
+
 static void write_service_units(struct generator *g)
 {
 	const struct rf_service *s = g->service;
@@ -193,6 +204,7 @@ static void write_service_units(struct generator *g)
 		end_with_binding(g, s->name, "address");
 	}
 	write_target_units(g);
+	lower_check_priority(g);
 	for (unsigned i = 0; i < s->units; i++)
 		enable_unit(g, s->unit[i]);
 	for (unsigned i = 0; i < s->jobs; i++)
