@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Adopts, prepares and rehearses all parts of a service. See steps.h. */
+#include "daemon/service/stop/addresses.h"
 #include "addresses.h"
 #include "devices.h"
 #include "filesystems.h"
@@ -45,6 +46,8 @@ void rf_steps_prepare(const struct rf_service *s)
 	char text[RF_STEP_TEXT_BYTES];
 
 	step_devices_prepare(s->volume);
+	if (s->addresses)
+		rf_addresses_prepare_drop();
 	if (!s->mounts)
 		return;
 	load_filesystem_module("ext4");

@@ -64,6 +64,14 @@ static void reset_connections(const struct rf_service_address *a, uint8_t family
 	rf_netlink_send(NETLINK_SOCK_DIAG, &q, reset_connection, (void *)a);
 }
 
+void rf_addresses_prepare_drop(void)
+{
+	struct rf_netlink_request q;
+
+	begin_tcp_request(&q, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, AF_INET)->idiag_states = 0;
+	rf_netlink_send(NETLINK_SOCK_DIAG, &q, nullptr, nullptr);
+}
+
 void rf_promote_secondary_addresses(const char *interface)
 {
 	char path[80];

@@ -10,6 +10,8 @@
  * removes the address. Returns 0, also if the host does not have the address, or -errno.
  */
 int rf_address_drop(const struct rf_service_address *address);
+/* Sends an empty query, for which the kernel loads the modules of sock_diag(7). */
+void rf_addresses_prepare_drop(void);
 /* Drops the recorded addresses of a service, and stops their keeper. Returns 0 or -errno. */
 int rf_service_addresses_drop(const char *volume, const char *service);
 /* Does the same for all services on a volume. */
