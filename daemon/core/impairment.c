@@ -8,7 +8,11 @@
 #define DISKS_CONFIRM_NS (RF_PATH_CONFIRM_MS * RF_MS_NS)
 /* A fencer checks a failed NBD server every 2 s, so even a brief fault is reported for 2 s. */
 #define FENCE_CONFIRM_MIN_NS (3000 * RF_MS_NS)
-/* A peer that has lost its carrier too gets one heartbeat and this time to report that. */
+/*
+ * A peer that has lost its carrier too gets one heartbeat and this time to report that. Linux
+ * reports a lost carrier up to a second late (linkwatch_schedule_work() in
+ * net/core/link_watch.c).
+ */
 #define CARRIER_MARGIN_NS (250 * RF_MS_NS)
 #define LINK_PROBE_MIN_NS (25 * RF_MS_NS)
 
