@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "background.h"
+#include "definitions.h"
 #include "service.h"
 #include "run_files.h"
 #include "units.h"
@@ -107,7 +108,8 @@ static void collect_rehearsal(struct service *s)
 	const struct task_reply *r = &s->worker[WORKER_REHEARSAL].reply;
 	const enum task_kind task = worker_collect(&s->worker[WORKER_REHEARSAL]);
 
-	if (task == TASK_REHEARSE && !r->result) {
+	/* During a change, the units no longer match the definition that was rehearsed. */
+	if (task == TASK_REHEARSE && !r->result && definitions_are_current() && !s->changed) {
 		s->findings = r->findings;
 		s->rehearsal_ms = supervisor.now_ms;
 	} else if (task == TASK_PROBE) {

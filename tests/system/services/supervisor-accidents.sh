@@ -148,7 +148,20 @@ reboot_with_early_unit() {
 	define_service 'unit = app'
 }
 
+# The job loses its guard, but the supervisor must wait for the lock before it can apply the new file.
+job_removed_slowly() {
+	add_unit dump.service '[Service]' Type=oneshot ExecStart=true
+	add_unit dump.timer '[Timer]' OnCalendar=yearly
+	define_service 'unit = app' 'job = dump.timer'
+	await_protection
+	expect_exit 0 on "$OTHER" flock /run/ringfence-services.lock sh -ec "sed -i /^job/d $FILE
+		rm -r /etc/systemd/system/dump.*.d; systemctl daemon-reload; sleep 12"
+	define_service 'unit = app'
+	await_protection
+	expect_exit 1 on "$OTHER" journalctl -q -u ringfenced --grep 'rehearsal-fails.*dump'
+}
+
 [ $# != 0 ] || set -- crash_during_restarts crashed_dependency maintenance_without_supervisor supervisor_returns_during_move \
 	reboot_with_netdev supervisor_killed_during_reboot reboot_with_early_unit power_failure_without_supervisor \
-	old_filesystem_without_hooks fence_during_blocked_mount
+	old_filesystem_without_hooks fence_during_blocked_mount job_removed_slowly
 run_steps "$@"
