@@ -328,6 +328,7 @@ def power() -> None:
     host.power_off()
     for name in ADDRESSES:
         check_writes(name, other(host))
+    require("unsafe-fence" not in other(host).run("journalctl -b -u ringfenced"), "A false alarm was raised.")
     host.power_on()
 
 
