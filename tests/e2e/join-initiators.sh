@@ -70,6 +70,12 @@ refuses "same NVMe host ID as b," --file "$LAB/current.json"
 expect_exit 0 on c ringfence join --file "$LAB/early.json" --dry-run
 expect_output "b: The initiator identities of that host are unknown"
 
+say "Endless input is refused."
+for command in 'join --dry-run --file /dev/zero' 'join --dry-run --file -' --relay; do
+	expect_exit 65 on c sh -c "yes [ | ringfence $command"
+	expect_output "larger than 32 MiB"
+done
+
 say "The join data lacks the identities."
 jq 'del(.initiators)' "$LAB/current.json" >"$LAB/partial.json"
 expect_exit 65 on c ringfence join --file "$LAB/partial.json" --dry-run

@@ -14,6 +14,7 @@
 #include "tools/cli/lib/cluster/join_data.h"
 #include "tools/cli/lib/disk/luns.h"
 #include "tools/cli/lib/disk/output_file.h"
+#include "tools/cli/json_input.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/service/all_hosts.h"
 #include "tools/cli/lib/service/copy.h"
@@ -95,17 +96,18 @@ static int read_join_file(struct join_data *data)
 {
 	const bool is_stdin = !strcmp(join_file, "-");
 	const int fd = is_stdin ? STDIN_FILENO : open(join_file, O_RDONLY | O_CLOEXEC);
+	int rc;
 
 	data->source = is_stdin ? "standard input" : join_file;
 	if (fd < 0)
 		return fail(RF_EXIT_IO, "%s: Failed to read the join file: %m", join_file);
-	data->doc = json_object_from_fd(fd);
+	rc = json_input_read(fd, data->source, &data->doc);
 	/* The copy to this host may have lost the mode. A read-only medium is still usable. */
 	if (!install.dry_run && *json_row_text(data->doc, "keys"))
 		output_file_make_private(fd, data->source);
 	if (!is_stdin)
 		close(fd);
-	return join_data_parse(data);
+	return rc ?: join_data_parse(data);
 }
 
 /* Checks that this host has no configuration or key of another cluster. */

@@ -19,6 +19,7 @@
 #include "daemon/lib/sys/clock.h"
 #include "daemon/service/systemd_bus.h"
 #include "failover.h"
+#include "tools/cli/json_input.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/history/history.h"
 #include "tools/cli/outages.h"
@@ -472,8 +473,10 @@ int failover_run_step(const struct rf_config *config, const char *step)
 	if (rc || is_recovery)
 		return rc ?: run_recover_step();
 	local.config = config;
+	rc = json_input_read(STDIN_FILENO, "Standard input", &request);
+	if (rc)
+		return rc;
 	doc = out_doc();
-	request = json_object_from_fd(STDIN_FILENO);
 	if (!strcmp(step, "plan"))
 		rc = run_plan_step(doc, json_row_text(request, "volume"));
 	else if (!strcmp(step, "probe"))

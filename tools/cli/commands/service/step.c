@@ -13,6 +13,7 @@
 #include "daemon/service/steps/steps.h"
 #include "daemon/service/systemd/sync.h"
 #include "originals.h"
+#include "tools/cli/json_input.h"
 #include "tools/cli/lib/hosts/operation.h"
 #include "tools/cli/lib/service/await.h"
 #include "tools/cli/lib/service/request.h"
@@ -83,9 +84,10 @@ static int read_request(struct setup *s, struct json_object *doc)
 {
 	static struct json_object *request; /* The fields of `s` point into it. */
 	char error[RF_SERVICE_ERROR_BYTES];
-	int rc;
+	int rc = json_input_read(STDIN_FILENO, "Standard input", &request);
 
-	request = json_object_from_fd(STDIN_FILENO);
+	if (rc)
+		return rc;
 	if (!json_object_is_type(request, json_type_object))
 		return fail(RF_EXIT_USAGE, "The option --step is internal. Omit it.");
 	for (size_t i = 0; i < sizeof(flags) / sizeof(*flags); i++)

@@ -18,6 +18,7 @@
 #include "tools/cli/lib/checks/array_test.h"
 #include "tools/cli/lib/format/site.h"
 #include "tools/cli/lib/hosts/remote.h"
+#include "tools/cli/json_input.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/service/copy.h"
 
@@ -217,7 +218,9 @@ int join_data_check_destination(const char *path)
 		return reserve_stdout();
 	if (lstat(path, &st))
 		return 0;
-	doc = S_ISREG(st.st_mode) ? json_object_from_file(path) : NULL;
+	doc = S_ISREG(st.st_mode) && st.st_size <= JSON_INPUT_MIB << 20
+		      ? json_object_from_file(path)
+		      : NULL;
 	is_join_file = is_join_document(doc) || (S_ISREG(st.st_mode) && !st.st_size);
 	json_object_put(doc);
 	if (is_join_file)

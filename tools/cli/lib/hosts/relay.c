@@ -24,6 +24,7 @@
 #include "relay.h"
 #include "ssh.h"
 #include "tools/cli/lib/disk/output_file.h"
+#include "tools/cli/json_input.h"
 #include "tools/cli/output.h"
 
 #define DIRECTORY "/run/ringfence-relay/"
@@ -193,11 +194,13 @@ static int start_session(struct json_object *step, char session[PATH_BYTES])
 
 int relay_serve(void)
 {
-	struct json_object *message = json_object_from_fd(STDIN_FILENO);
-	struct json_object *argv = json_object_object_get(message, "argv");
+	struct json_object *message, *argv;
 	char session[PATH_BYTES];
-	int rc = 0;
+	int rc = json_input_read(STDIN_FILENO, "Standard input", &message);
 
+	if (rc)
+		return rc;
+	argv = json_object_object_get(message, "argv");
 	if (geteuid())
 		return fail(RF_EXIT_PERMISSION, "Permission denied. Run --relay as root.");
 	if (output_file_make_private(STDOUT_FILENO, "Standard output"))
