@@ -99,12 +99,15 @@ grep -q '>storage-node-…<' "$LAB/long.svg" && grep -q '>san-c<' "$LAB/long.svg
 
 # Names that are markup, a clock that runs backwards or is nonsense.
 seed "$image" history 0 10 host='<script>"&x</script>' start_unix_ns=5
+# The first entry of a node provides its label.
+seed "$image" history 0 2 host=$'a\xef\xbf\xbf\xef\xbf\xbe<&'
 seed "$image" history 0 9 start_unix_ns=0xfffffffffffffff0 end_unix_ns=1
 seed "$image" history 0 4 suspect_us=0xffffffff open_us=0xffffffff
 expect_exit 0 rf timeline "$image"
 expect_exit 0 rf history "$image"
 expect_exit 0 rf timeline --svg "$LAB/t.svg" "$image"
 check_svg "$LAB/t.svg"
+expect "the noncharacters are not replaced" grep -qF $'a\xef\xbf\xbd\xef\xbf\xbd' "$LAB/t.svg"
 
 # A device is never taken for a picture.
 lab_attach_loop "$image"

@@ -57,7 +57,13 @@ static void write_xml_escaped(FILE *f, const char *bytes)
 	char copy[512], *text = copy;
 
 	snprintf(copy, sizeof(copy), "%s", bytes);
-	for (rf_utf8_sanitize(copy); *text; text++)
+	rf_utf8_sanitize(copy);
+	/* XML 1.0 excludes U+FFFE and U+FFFF (section 2.2). U+FFFD is the replacement
+	 * character. */
+	for (char *at = copy; (at = strstr(at, "\xef\xbf")); at += 3)
+		if ((unsigned char)at[2] > 0xbd)
+			at[2] = '\xbd';
+	for (; *text; text++)
 		switch (*text) {
 		case '<':
 			fputs("&lt;", f);
