@@ -21,6 +21,13 @@ for name in '' $'a\nb' "$(printf %0128d 0)"; do
 done
 expect_exit 0 tool 1 lock -n pool0 "$(printf %0127d 0)" -- true
 
+# Two names that print alike stay distinct in JSON.
+for byte in fe ff; do
+	expect_exit 0 tool 1 lock -n pool0 "$(printf '%b' "a\\x$byte")" -- \
+		"$LAB_BIN/ringfence" --json locks --config "$LAB/node1.conf"
+	expect "the name is ambiguous" json_true "any(.locks[]; .name == \"a?\" and .name_hex == \"61$byte\")" "$LAB/out"
+done
+
 # A conflict names the holder, and a waiting command starts only after the holder's command.
 hold_lock 1 'vm 1'
 expect_exit 1 tool 2 lock -nv pool0 'vm 1' --shared -- true

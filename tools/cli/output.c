@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <libsmartcols.h>
 #include <locale.h>
+#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,6 +41,18 @@ void out_text(struct json_object *o, const char *key, const char *text)
 	json_object_object_add(o, key,
 			       text ? json_object_new_string(rf_utf8_sanitize(copy)) : NULL);
 	free(copy);
+}
+
+void out_name(struct json_object *o, const char *key, const char *name)
+{
+	const size_t bytes = strlen(name);
+	char *printable = strdupa(name), hex[2 * VALUE_BYTES + 1], hex_key[64];
+
+	out_text(o, key, rf_utf8_make_printable(printable));
+	if (!strcmp(printable, name))
+		return;
+	snprintf(hex_key, sizeof(hex_key), "%s_hex", key);
+	out_text(o, hex_key, sodium_bin2hex(hex, sizeof(hex), (const uint8_t *)name, bytes));
 }
 
 void out_format(struct json_object *o, const char *key, const char *fmt, ...)

@@ -7,7 +7,6 @@
 
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/format/timing.h"
-#include "daemon/lib/format/utf8.h"
 #include "daemon/lib/sys/clock.h"
 #include "tools/cli/lib/disk/each_area.h"
 #include "tools/cli/lib/disk/node_slots.h"
@@ -80,7 +79,7 @@ static void add_lock_row(struct json_object *rows, const struct pool_lock *lock,
 	struct json_object *o = out_row(rows);
 
 	if (!lock->is_unreadable) {
-		out_text(o, "name", rf_utf8_make_printable(e.name));
+		out_name(o, "name", e.name);
 		out_text(o, "mode", rf_lock_mode_name(e.wanted));
 		out_text(o, "state",
 			 e.held == e.wanted ? "held"
