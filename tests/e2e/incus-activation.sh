@@ -24,6 +24,10 @@ create_mocks() {
 	cat >"$LAB/bin/ringfence" <<-END
 		#!/bin/bash
 		[ "\$1" != --sys ] || exec "$LAB_BIN/ringfence" "\$@"
+		if [ "\$1" = locks ] && [ -e "$LAB/second-pool" ] && [ -z "\${IS_FIRST_POOL-}" ]; then
+			IS_FIRST_POOL=1 "\$0" "\$@" | jq '{areas: [{locks: []}, .]}'
+			exit
+		fi
 		[ ! -e "$LAB/\$1.fails" ] &&
 			exec "$LAB_BIN/ringfence" --socket "$(lab_socket 2)" "\$1" --config "$LAB/node2.conf" "\${@:2}"
 	END
@@ -117,6 +121,8 @@ set_incus EVACUATED b a
 expect_refusal_without locks members instance expired fence
 
 say "The restart waits for the eviction, but not until the victim has closed its session."
+# With a second pool, the document of the locks has a list of areas (ringfence-json(7)).
+touch "$LAB/second-pool"
 expect_exit 0 activate 2 $VM
 expect "a has lost its key" lab_has_no_key 1
 expect "a still waits for its session" lab_status_is 1 '.volumes[0].role == "closing"'
