@@ -22,34 +22,35 @@ void rf_admin_on_health(struct rf_core *c, const struct rf_event *e)
 	c->admin.lacks_link = c->admin.is_unhealthy && e->health.lacks_link;
 }
 
+/*
+ * Refuse to give up a volume while its election records on the quorum disks are unreadable,
+ * because no other node could take over.
+ */
+static void give_up_on_request(struct rf_core *c, struct volume *v, enum rf_cause cause,
+			       uint32_t to)
+{
+	rf_assert(cause == RF_CAUSE_HANDOVER || !to);
+	if (!v || !rf_owns_epoch(v))
+		return;
+	if (!rf_claim_is_readable(c, v))
+		rf_emit_own_decision(c, v, RF_DECISION_RELEASE_REFUSED, v->claim.unreadable, 0);
+	else if (cause != RF_CAUSE_HANDOVER ||
+		 (!rf_super_is_pool(&c->super) && to - 1 < c->nodes && to != c->me))
+		rf_stop_begin(c, v, cause, to);
+}
+
 void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_event *e)
 {
-	const bool leads = v && rf_owns_epoch(v);
-	const bool gives_up =
-		e->admin.verb <= RF_ADMIN_HANDOVER || e->admin.verb == RF_ADMIN_LEAVE_VOLUME;
-
-	/*
-	 * Refuse to resign or hand over while the volume's election records on the quorum disks
-	 * are unreadable, because no other node could take over.
-	 */
-	if (leads && !rf_claim_is_readable(c, v) && gives_up) {
-		rf_emit_own_decision(c, v, RF_DECISION_RELEASE_REFUSED, v->claim.unreadable, 0);
-		return;
-	}
-
+	rf_assert(e->kind == RF_EV_ADMIN);
 	switch ((enum rf_admin)e->admin.verb) {
 	case RF_ADMIN_RESIGN:
+		give_up_on_request(c, v, RF_CAUSE_RESIGNED, 0);
+		break;
 	case RF_ADMIN_LEAVE_VOLUME:
-		if (leads)
-			rf_stop_begin(c, v,
-				      e->admin.verb == RF_ADMIN_RESIGN ? RF_CAUSE_RESIGNED
-								       : RF_CAUSE_SHUTDOWN,
-				      0);
+		give_up_on_request(c, v, RF_CAUSE_SHUTDOWN, 0);
 		break;
 	case RF_ADMIN_HANDOVER:
-		if (leads && !rf_super_is_pool(&c->super) && e->admin.node - 1 < c->nodes &&
-		    e->admin.node != c->me)
-			rf_stop_begin(c, v, RF_CAUSE_HANDOVER, e->admin.node);
+		give_up_on_request(c, v, RF_CAUSE_HANDOVER, e->admin.node);
 		break;
 	case RF_ADMIN_PAUSE:
 	case RF_ADMIN_RESUME:
@@ -89,7 +90,7 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 		rf_locks_request_rewrite(c, e->admin.node, e->admin.len);
 		break;
 	case RF_ADMIN_ADD_DEVICES:
-		if (leads)
+		if (v && rf_owns_epoch(v))
 			rf_lease_add_devices(c, v);
 		break;
 	case RF_ADMIN_OLD_IO_DONE:
