@@ -312,7 +312,6 @@ struct daemon {
 		uint64_t since_unix_ns;
 		uint64_t
 			drained_unix_ns; /* The same for a drain, which also pauses the node. */
-		bool is_for_shutdown; /* The supervisor has reported an announced shutdown. */
 	} pause;
 	int signal_fd;
 	int sessions_fd; /* The file RF_CTL_SESSIONS_SUFFIX, or 0 if no area is kept. */

@@ -14,6 +14,7 @@
 #include "ringfence/supervision.h"
 
 static char drain_path[RF_CRASH_MARKER_BYTES];
+static bool is_for_shutdown; /* The supervisor has reported an announced shutdown. */
 
 /*
  * Return the modification time of the pause marker, which is when the node was paused. Returns
@@ -98,9 +99,9 @@ int rf_pause_serve(struct daemon *d, uint32_t verb, uint32_t flags)
 	int rc;
 
 	if (flags == RF_CTL_FOR_SHUTDOWN) {
-		if (verb == RF_CTL_PAUSE && d->pause.is_for_shutdown)
+		if (verb == RF_CTL_PAUSE && is_for_shutdown)
 			return 0;
-		d->pause.is_for_shutdown = verb == RF_CTL_PAUSE;
+		is_for_shutdown = verb == RF_CTL_PAUSE;
 		dispatch_pause_event(d, verb == RF_CTL_PAUSE || d->pause.since_unix_ns ||
 						d->pause.drained_unix_ns);
 		return 0;
@@ -127,7 +128,7 @@ void rf_pause_restore(struct daemon *d)
 		rf_log(RF_LOG_WARNING,
 		       "This node was paused before the daemon restarted and does not "
 		       "campaign. Run `ringfence resume` to end the pause.");
-	else if (!d->pause.is_for_shutdown)
+	else if (!is_for_shutdown)
 		return;
 	dispatch_pause_event(d, true);
 }

@@ -4,7 +4,7 @@
 
 #include "background.h"
 #include "definitions.h"
-#include "service.h"
+#include "hurry.h"
 #include "run_files.h"
 #include "units.h"
 #include "worker.h"

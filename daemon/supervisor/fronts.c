@@ -7,7 +7,7 @@
 
 #include "bus.h"
 #include "fronts.h"
-#include "service.h"
+#include "hurry.h"
 
 /* Each of these units runs a process, which should not compete with a takeover for the CPU. */
 #define STOP_DELAY_MS 2000

@@ -13,19 +13,6 @@
 /* `ringfence setup` ends a hold by deleting its file. */
 #define HOLD_POLL_MS 200
 #define ADOPTION_RETRY_MS 1000
-#define HURRY_MS 3000
-/* A unit of Type=simple is active before its program has begun to initialize. */
-#define WARM_UP_MS 500
-
-bool service_is_in_a_hurry(const struct service *s)
-{
-	const struct machine *m = s->m;
-
-	if (m->state == RF_RUN_STARTING || m->state == RF_RUN_STOPPING)
-		return !has_time_come(m->since_ms + HURRY_MS);
-	return m->state == RF_RUN_RUNNING && m->since_ms < s->volume->role_ms + HURRY_MS &&
-	       !has_time_come(m->since_ms + WARM_UP_MS);
-}
 
 /*
  * A service that was ready stays so, whatever its parts look like. The next observation then

@@ -6,7 +6,5 @@
 #include "supervisor.h"
 
 void service_act(struct service *s);
-/* Returns true during the first seconds of a start or stop, in which other work should wait. */
-bool service_is_in_a_hurry(const struct service *s);
 
 #endif

@@ -23,7 +23,7 @@
 static sd_bus *system_bus;
 static int inhibitor_fd = -1;
 static long long lock_request_ms = -LOCK_RETRY_MS;
-/* These hold the last signal or reply of logind, and what the daemon has been told. */
+/* These hold the last signal or reply of logind, and the last request to the daemon. */
 static bool is_announced, is_paused;
 
 static void ignore_packet(void *, const void *)
