@@ -43,16 +43,14 @@ void out_text(struct json_object *o, const char *key, const char *text)
 	free(copy);
 }
 
-void out_name(struct json_object *o, const char *key, const char *name)
+void out_name(struct json_object *o, const char *name)
 {
-	const size_t bytes = strlen(name);
-	char *printable = strdupa(name), hex[2 * VALUE_BYTES + 1], hex_key[64];
+	char *printable = rf_utf8_make_printable(strdupa(name)), hex[2 * VALUE_BYTES + 1];
 
-	out_text(o, key, rf_utf8_make_printable(printable));
-	if (!strcmp(printable, name))
-		return;
-	snprintf(hex_key, sizeof(hex_key), "%s_hex", key);
-	out_text(o, hex_key, sodium_bin2hex(hex, sizeof(hex), (const uint8_t *)name, bytes));
+	out_text(o, "name", printable);
+	if (strcmp(printable, name))
+		out_text(o, "name_hex",
+			 sodium_bin2hex(hex, sizeof(hex), (const uint8_t *)name, strlen(name)));
 }
 
 void out_format(struct json_object *o, const char *key, const char *fmt, ...)

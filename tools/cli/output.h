@@ -37,10 +37,10 @@ struct json_object *out_doc(void);
 /* Adds a string to a JSON object, or null if `text` is NULL. */
 void out_text(struct json_object *o, const char *key, const char *text);
 /*
- * Adds a name that may contain any byte, in printable form. If that changes the name, KEY_hex
- * holds its bytes.
+ * Adds the key "name" for a name that may contain any byte, in printable form. If that changes
+ * the name, "name_hex" holds its bytes.
  */
-void out_name(struct json_object *o, const char *key, const char *name);
+void out_name(struct json_object *o, const char *name);
 void out_format(struct json_object *o, const char *key, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 void out_int(struct json_object *o, const char *key, int64_t value);

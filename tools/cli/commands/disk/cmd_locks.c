@@ -79,7 +79,7 @@ static void add_lock_row(struct json_object *rows, const struct pool_lock *lock,
 	struct json_object *o = out_row(rows);
 
 	if (!lock->is_unreadable) {
-		out_name(o, "name", e.name);
+		out_name(o, e.name);
 		out_text(o, "mode", rf_lock_mode_name(e.wanted));
 		out_text(o, "state",
 			 e.held == e.wanted ? "held"

@@ -73,7 +73,7 @@ static void add_lock_entries(struct json_object *rows, const void *raw)
 	for (uint32_t cursor = 0; rf_lock_record_next(raw, &cursor, &e);) {
 		struct json_object *o = out_row(rows);
 
-		out_name(o, "name", e.name);
+		out_name(o, e.name);
 		out_text(o, "held", rf_lock_mode_name(e.held));
 		out_text(o, "wanted", rf_lock_mode_name(e.wanted));
 	}
