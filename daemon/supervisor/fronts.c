@@ -138,6 +138,13 @@ static void follow_part(struct watch *w, bool should_start, bool should_stop)
 		request_front_job(w, activity == UNIT_ACTIVE);
 }
 
+/* A stop of an inactive unit does nothing, so the units must not lag behind a running service.
+ */
+static bool has_settled(const struct service *s)
+{
+	return s->m->state != RF_RUN_STARTING || !service_is_in_a_hurry(s);
+}
+
 static bool may_stop_fronts(const struct volume *v, bool has_parts)
 {
 	return v->leadership == LEAD_ACTIVE ||
@@ -169,8 +176,7 @@ static bool is_front_provided(const struct watch *w)
 
 void fronts_follow_service(struct service *s)
 {
-	const bool may_start =
-		s->volume->leadership == LEAD_ACTIVE && !service_is_in_a_hurry(s);
+	const bool may_start = s->volume->leadership == LEAD_ACTIVE && has_settled(s);
 	const bool may_stop = may_stop_fronts(s->volume, machine_has_parts(s->m));
 	const struct watch *control = s->front[s->fronts - 1].watch;
 
@@ -196,7 +202,7 @@ void fronts_follow_volume(struct volume *v)
 	bool may_start = v->leadership == LEAD_ACTIVE;
 
 	each_service_of (v, s)
-		may_start = may_start && !service_is_in_a_hurry(s);
+		may_start = may_start && has_settled(s);
 	follow_part(v->device_unit, may_start && is_provided,
 		    !is_provided && may_stop_fronts(v, v->devices.stops > 1));
 	follow_part(v->cutoff_unit, false,
