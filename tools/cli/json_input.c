@@ -22,8 +22,8 @@ int json_input_read(int fd, const char *source, struct json_object **doc)
 			rc = fail(RF_EXIT_IO, "%s: Failed to read the input: %m.", source);
 		else if (n > 0 && (bytes += (size_t)n) > LIMIT_BYTES)
 			rc = fail(RF_EXIT_BAD_DATA,
-				  "%s: The input is larger than %u MiB, so ringfence has not "
-				  "written it. Check that you have named the right file.",
+				  "%s: The input is larger than %u MiB. Check that it is the "
+				  "output of a ringfence command.",
 				  source, JSON_INPUT_MIB);
 	if (!rc)
 		*doc = json_tokener_parse(text);
