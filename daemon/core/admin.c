@@ -23,8 +23,8 @@ void rf_admin_on_health(struct rf_core *c, const struct rf_event *e)
 }
 
 /*
- * Refuse to give up a volume while its election records on the quorum disks are unreadable,
- * because no other node could take over.
+ * Begin a voluntary end (rule STOP_FIRST). Refuse it while the volume's election records on the
+ * quorum disks are unreadable, because no other node could take over.
  */
 static void give_up_on_request(struct rf_core *c, struct volume *v, enum rf_cause cause,
 			       uint32_t to)

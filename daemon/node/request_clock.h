@@ -31,6 +31,7 @@ static inline bool rf_request_is_fresh(const struct area_state *p, uint64_t echo
 /*
  * Returns the index in the configuration of the volume that a forwarded request or its reply
  * names, or UINT32_MAX if this node must ignore the datagram. `echo_ns` is NULL for a reply.
+ * The caller must have checked `number` against the number of volumes in the area.
  */
 static inline uint32_t rf_request_find_volume(const struct area_state *p, uint32_t receiver,
 					      uint32_t number, const uint64_t *echo_ns)

@@ -37,8 +37,8 @@ struct json_object *out_doc(void);
 /* Adds a string to a JSON object, or null if `text` is NULL. */
 void out_text(struct json_object *o, const char *key, const char *text);
 /*
- * Adds the key "name" for a name that may contain any byte, in printable form. If that changes
- * the name, "name_hex" holds its bytes.
+ * Adds the key "name" for a name of at most 512 arbitrary bytes, in printable form. If that
+ * changes the name, "name_hex" holds its bytes.
  */
 void out_name(struct json_object *o, const char *name);
 void out_format(struct json_object *o, const char *key, const char *fmt, ...)
