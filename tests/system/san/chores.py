@@ -150,8 +150,8 @@ def boot() -> None:
 
 def setup() -> None:
     """Create two volumes on one quorum disk, and set up each service with one command."""
-    consent = "--accept-key-loss --yes"
-    A.run(f"ringfence init prod --hosts a,b --data /dev/mapper/data --quorum-disk /dev/mapper/quorum {consent}")
+    options = "--accept-key-loss --yes"
+    A.run(f"ringfence init prod --hosts a,b --data /dev/mapper/data --quorum-disk /dev/mapper/quorum {options}")
     B.run("ringfence join a")
     A.wait_for("mariadb -e 'CREATE DATABASE d; CREATE TABLE d.t (n INT); CREATE USER u; GRANT ALL ON d.* TO u'")
     run_example(A, "mariadb")
@@ -159,7 +159,7 @@ def setup() -> None:
           f"python3 /srv/chores_client.py db {ADDRESSES['db']}")
     with undisturbed("db"):
         for host, command in lab.read_setup_commands("man/ringfence-guide.7.md", "second-volume"):
-            host.run(f"{command} {consent}")
+            host.run(f"{command} {options}")
         run_example(A, "nfs", "--volume files")
     C.run("systemd-run -u nfs -p StandardOutput=file:/srv/nfs.acks -p StandardError=file:/srv/nfs.errors "
           f"python3 /srv/chores_client.py nfs {ADDRESSES['nfs']}")
