@@ -18,6 +18,7 @@
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "daemon/lib/area/grown_device.h"
+#include "daemon/storage/header_watch.h"
 #include "daemon/storage/heartbeat_progress.h"
 #include "daemon/storage/reopen.h"
 #include "daemon/storage/scrub.h"
@@ -67,6 +68,7 @@ static struct area_state *alloc_area_state(void)
 		struct rf_timing_monitor timing;
 		struct rf_heartbeat_progress pulse;
 		struct rf_scrub scrub;
+		struct rf_header_watch header_watch;
 		struct rf_state_reader state_reader;
 	} *all = calloc(1, sizeof(*all));
 
@@ -75,6 +77,7 @@ static struct area_state *alloc_area_state(void)
 	all->member.timing = &all->timing;
 	all->member.heartbeat = &all->pulse;
 	all->member.scrub = &all->scrub;
+	all->member.header_watch = &all->header_watch;
 	all->member.state_reader = &all->state_reader;
 	return &all->member;
 }
@@ -265,7 +268,7 @@ static int create_disk_queue(struct area_state *p, struct iovec *memory)
 	/* A pool adds lock writes and large lock reads, and two reads for listings and checks.
 	 */
 	const uint32_t locks = rf_super_is_pool(s) ? RF_CORE_LOCK_IO_MAX + 2 : 0;
-	const uint32_t medium = 2 + 5 * volumes, large = 1 + 2 * volumes + locks;
+	const uint32_t medium = 3 + 5 * volumes, large = 1 + 2 * volumes + locks;
 	const struct rf_core_config cfg = {.super = *s};
 	struct rf_disks_config disk_config = {
 		.disks = s->disk_count,

@@ -80,6 +80,9 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 	case RF_ADMIN_CHECK_AREA:
 		rf_overwrite_check_all(c);
 		break;
+	case RF_ADMIN_HEADERS_OVERWRITTEN:
+		rf_overwrite_on_headers(c, (uint8_t)e->admin.node);
+		break;
 	case RF_ADMIN_EVICT:
 		rf_eviction_force(c, e->admin.node);
 		break;

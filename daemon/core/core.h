@@ -200,7 +200,9 @@ enum rf_admin {
 	RF_ADMIN_REMOVE_KEY = 15,
 	/* Act like RF_ADMIN_RESIGN, but record that the host is about to shut down. */
 	RF_ADMIN_LEAVE_VOLUME = 16,
-	RF_ADMIN_LAST = 16,
+	/* `node` is the bitmap of the disks whose device header is lost (rule OVERWRITTEN). */
+	RF_ADMIN_HEADERS_OVERWRITTEN = 17,
+	RF_ADMIN_LAST = 17,
 };
 
 struct rf_event {

@@ -73,8 +73,9 @@ void rf_overwrite_on_head(struct rf_core *c, struct volume *v, const struct disk
 		if (RF_RULE(OVERWRITTEN,
 			    rf_head_is_overwritten(head, c->super.id.stride_bytes)))
 			mark_overwritten(c, op->disk);
-	} else if (head && rf_record_check(head, &c->super.id, RF_KIND_SUPERBLOCK, 0, 0) ==
-				   RF_RECORD_OK) {
+	} else if (head && !(c->overwrite.headers & DISK_BIT(op->disk)) &&
+		   rf_record_check(head, &c->super.id, RF_KIND_SUPERBLOCK, 0, 0) ==
+			   RF_RECORD_OK) {
 		c->overwrite.disks &= (uint8_t)~DISK_BIT(op->disk);
 		rf_emit_decision(c, NULL, RF_DECISION_DISK_RECOVERED, 0, 0, op->disk, 0);
 	}
@@ -82,8 +83,17 @@ void rf_overwrite_on_head(struct rf_core *c, struct volume *v, const struct disk
 		rf_self_repair_resume(c, other, op->disk);
 }
 
+void rf_overwrite_on_headers(struct rf_core *c, uint8_t disks)
+{
+	c->overwrite.headers = disks;
+	for (uint32_t d = 0; d < c->disks; d++)
+		if (RF_RULE(OVERWRITTEN, disks & ~c->overwrite.disks & DISK_BIT(d)))
+			mark_overwritten(c, d);
+}
+
 void rf_overwrite_tick(struct rf_core *c)
 {
+	rf_assert(!(c->overwrite.disks >> c->disks));
 	for (uint32_t d = 0; d < c->disks; d++)
 		if (c->overwrite.disks & DISK_BIT(d))
 			start_head_read(c, d);

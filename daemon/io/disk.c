@@ -360,7 +360,7 @@ int rf_disks_submit(struct rf_disks *d, const struct rf_disk_request *q)
 	d->inflight++;
 	r->timed_out = r->wrote = false;
 	r->status = 0;
-	r->read_offset = base + q->read_offset;
+	r->read_offset = q->reads_device_header ? 0 : base + q->read_offset;
 	if (q->write_len) {
 		memcpy(r->write_data, q->data, q->data_len);
 		memset(r->write_data + q->data_len, 0, q->write_len - q->data_len);

@@ -76,6 +76,7 @@ struct rf_disk_request {
 	uint32_t write_len, read_len, data_len;
 	const uint8_t *data; /* The data to write, which rf_disks_submit() copies. */
 	uint64_t deadline_ns;
+	bool reads_device_header; /* Read from byte 0 of the device, outside the area. */
 };
 
 /*

@@ -42,6 +42,7 @@ struct area_state {
 	struct rf_timing_monitor *timing;
 	struct rf_heartbeat_progress *heartbeat;
 	struct rf_scrub *scrub;
+	struct rf_header_watch *header_watch;
 	struct rf_state_reader *state_reader;
 	struct rf_locks *locks; /* The lock service, or NULL unless the area is a pool. */
 	/* Why the fence last refused to admit this host to the pool; "" = it was admitted. */

@@ -11,6 +11,7 @@
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
 #include "heartbeat_progress.h"
+#include "header_watch.h"
 #include "reopen.h"
 #include "scrub.h"
 
@@ -426,6 +427,7 @@ void rf_reopen_attach(struct daemon *d)
 			if (d->area_state[i]->area.path[k] == UINT32_MAX)
 				r->failures[i][k] = FAILURES_UNTIL_LOST;
 		rf_scrub_restart(d->area_state[i]);
+		rf_header_watch_start(d->area_state[i]);
 	}
 	rf_loop_set_timer(d->loop, &r->timer, rf_loop_clock_ns());
 }

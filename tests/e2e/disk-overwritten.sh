@@ -55,11 +55,20 @@ has_guard && lab_fail "wipefs does not recognize the disk"
 expect_exit 0 rf repair --yes "$LAB_AREA"
 expect "repair restores the signature" has_guard
 
+# These programs leave every record of an area intact if a change has moved it.
+move_area() {
+	expect_exit 0 rf change --yes --offline --nodes 3 "$LAB_AREA"
+}
+
 overwrite_and_recover mkfs.ext4 -qF
 write_bytes "$LAB_AREA" "$LAB_OFFSET" "user data"
 data=$(checksum "$LAB_OFFSET")
 overwrite_and_recover zero_head
 overwrite_and_recover make_swap
+move_area
+overwrite_and_recover make_swap
+move_area
+overwrite_and_recover zero_head
 lab_nodes 1 2
 must 30 "a node leads after the recovery" lab_find_leader
 expect "the data is unchanged" [ "$(checksum "$LAB_OFFSET")" = "$data" ]

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "codec_bytes.h"
+#include "daemon/lib/format/change_record.h"
 #include "signature.h"
 
 #define EXT_MAGIC_OFFSET 0x438u
@@ -57,6 +58,15 @@ bool rf_head_is_overwritten(const uint8_t *head, uint32_t stride_bytes)
 	/* The slot proves nothing, because node 1 may have rewritten it. */
 	return has_foreign_signature(head) ||
 	       (!rf_record_has_magic(head) && !rf_record_has_magic(head + 2 * stride_bytes));
+}
+
+bool rf_device_header_is_overwritten(const uint8_t *head, const struct rf_super *area)
+{
+	struct rf_super super;
+
+	if (rf_super_decode(head, &super) == RF_RECORD_OK)
+		return !rf_uuid_equal(rf_super_origin(&super), rf_super_origin(area));
+	return rf_head_is_overwritten(head, area->id.stride_bytes);
 }
 
 bool rf_guard_add(void *first_stride)

@@ -20,6 +20,11 @@ bool rf_record_has_magic(const void *record);
  */
 bool rf_head_is_overwritten(const uint8_t *head, uint32_t stride_bytes);
 /*
+ * The same for the first RF_HEAD_STRIDES strides of a device on which `area` begins further
+ * back. Their superblock must be that of one of its predecessors.
+ */
+bool rf_device_header_is_overwritten(const uint8_t *head, const struct rf_super *area);
+/*
  * Add the guard signature to the first RF_STRIDE_MIN bytes of an area. Return false if the
  * signature is already present or its space is in use.
  */

@@ -87,8 +87,8 @@ task rollback
 serves '[ab]'
 expect_exit 0 on a sh -c "ringfence --json leader vol0 | jq -e '.epoch > 1000'"
 
-# The area has moved behind the blocks that mkfs writes, and mkfs ignores a failure of its discard.
-expect_exit 0 on a sh -c 'blkdiscard --force --zeroout /dev/mapper/quorum && mkfs.ext4 -q -F /dev/mapper/quorum'
+# The area has moved behind the blocks that mkfs writes.
+expect_exit 0 on a mkfs.ext4 -q -F -E nodiscard /dev/mapper/quorum
 must 60 "a reports the overwritten disk" first_line_is a overwritten
 task stop-all
 task reformat
