@@ -99,11 +99,14 @@ static void begin_unit(struct generator *g, const char *owner, const char *suffi
 #define ONESHOT                                                                          \
 	"\n[Service]\nType=oneshot\nRemainAfterExit=yes\nTimeoutSec=infinity\nKillMode=" \
 	"process\n"
+/* For the units that start together with a service, and that contain no such process. */
+#define YIELDING "CPUWeight=20\n"
 
 static void end_with_requests(struct generator *g, const char *part, const char *owner)
 {
 	append(g, ONESHOT "ExecStart=\"%s\" up %s %s\n", g->supervisor, part, owner);
-	append(g, "ExecStop=\"%s\" down %s %s\n", g->supervisor, part, owner);
+	append(g, "ExecStop=\"%s\" down %s %s\n%s", g->supervisor, part, owner,
+	       strcmp(part, "devices") ? YIELDING : "");
 }
 
 /* Ends a second name for ringfence-OWNER-PART.service. That unit requires it, so both start and
@@ -111,8 +114,8 @@ static void end_with_requests(struct generator *g, const char *part, const char 
 static void end_with_binding(struct generator *g, const char *owner, const char *part)
 {
 	append(g,
-	       "BindsTo=ringfence-%s-%s.service\nAfter=ringfence-%s-%s.service\n" ONESHOT
-	       "ExecStart=true\n",
+	       "BindsTo=ringfence-%s-%s.service\nAfter=ringfence-%s-%s."
+	       "service\n" ONESHOT YIELDING "ExecStart=true\n",
 	       owner, part, owner, part);
 }
 
@@ -168,7 +171,7 @@ static void write_target_units(struct generator *g)
 	begin_unit(g, name, "-control.service", "Start");
 	append(g, "PartOf=ringfence-%s.target\nRequires=ringfence-%s-teardown.service\n", name,
 	       name);
-	append(g, ONESHOT "ExecStart=\"%s\" up service %s\n", g->supervisor, name);
+	append(g, ONESHOT YIELDING "ExecStart=\"%s\" up service %s\n", g->supervisor, name);
 	begin_unit(g, name, ".target", "All parts");
 	append(g, "Requires=ringfence-%s-control.service\nAfter=ringfence-%s-control.service\n",
 	       name, name);
@@ -188,7 +191,7 @@ static void lower_check_priority(struct generator *g)
 	snprintf(name, sizeof(name), "ringfence-is-leader@%s.service.d/ringfence.conf",
 		 g->service->volume);
 	select_file(g, name);
-	write_file(g, "we", "[Service]\nCPUWeight=20\n");
+	write_file(g, "we", "[Service]\n" YIELDING);
 }
 
 static void write_service_units(struct generator *g)
