@@ -7,10 +7,10 @@
 
 #include "bus.h"
 #include "fronts.h"
-#include "hurry.h"
 
 /* Each of these units runs a process, which should not compete with a takeover for the CPU. */
 #define STOP_DELAY_MS 2000
+#define START_DELAY_MS 3000
 #define RETRY_MS 30000
 
 static void add_front(struct service *s, enum rf_service_level level, struct watch *w)
@@ -142,7 +142,7 @@ static void follow_part(struct watch *w, bool should_start, bool should_stop)
  */
 static bool has_settled(const struct service *s)
 {
-	return s->m->state != RF_RUN_STARTING || !service_is_in_a_hurry(s);
+	return s->m->state != RF_RUN_STARTING || has_time_come(s->m->since_ms + START_DELAY_MS);
 }
 
 static bool may_stop_fronts(const struct volume *v, bool has_parts)

@@ -4,6 +4,7 @@
 
 #include "channel.h"
 #include "daemon/lib/sys/text.h"
+#include "daemon/lib/sys/clock.h"
 #include "report.h"
 
 /* The daemon closes a connection whose replies do not fit into the socket. */
@@ -52,6 +53,8 @@ static void on_report_packet(void *unused, const void *packet)
 			if (strncmp(service_name(s), p->orders.name, RF_NAME_BYTES) ||
 			    !memcmp(&s->orders, &p->orders, sizeof(s->orders)))
 				continue;
+			if (s->orders.flags & ~p->orders.flags & RF_ORDER_RUNS_ELSEWHERE)
+				s->vacated_ms = rf_boot_ms();
 			s->orders = p->orders;
 			supervisor.has_news = true;
 		}

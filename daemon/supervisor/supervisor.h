@@ -135,6 +135,7 @@ struct service {
 	long long change_ms;  /* The time at which a step has last begun or ended. */
 	long long monitor_ms; /* The time at which the last completed observation began. */
 	long long move_ms; /* The time since which the machine wants a move; 0 = it does not. */
+	long long vacated_ms; /* The time at which the service last stopped on another host. */
 	long long check_request_ms; /* A check that began before this time is outdated. */
 	struct observation observed;
 	struct findings findings;
