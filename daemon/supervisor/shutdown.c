@@ -111,28 +111,35 @@ static void on_resignation_packet(void *volume, const void *packet)
 
 /*
  * The pause keeps two hosts that shut down together from starting each other's services. It is
- * repeated, because a restart of the daemon ends it.
+ * repeated, because a restart of the daemon ends it. Returns true if `is_paused` has changed.
  */
-static void report_announcement(void)
+static bool update_pause(void)
 {
 	static struct channel requests;
 	static long long repeat_ms;
-	struct rf_ctl_request q = {.verb = is_announced ? RF_CTL_PAUSE : RF_CTL_RESUME,
-				   .node = RF_CTL_FOR_SHUTDOWN};
+	const struct rf_ctl_request q = {.verb = is_announced ? RF_CTL_PAUSE : RF_CTL_RESUME,
+					 .node = RF_CTL_FOR_SHUTDOWN};
 
 	if ((is_paused == is_announced && (!is_paused || !has_time_come(repeat_ms))) ||
 	    (!requests.source && channel_open(&requests, ignore_packet, nullptr)) ||
 	    !channel_send(&requests, q, "", nullptr, 0))
-		return;
+		return false;
 	repeat_ms = supervisor.now_ms + ANNOUNCED_RETRY_MS;
 	if (is_paused == is_announced)
-		return;
+		return false;
 	is_paused = is_announced;
 	if (is_paused)
 		mknod(PAUSE_FILE, S_IFREG | 0600, 0);
 	else
 		unlink(PAUSE_FILE);
-	q.verb = RF_CTL_RESIGN;
+	return true;
+}
+
+/* Gives up each volume that this host leads, or forgets those requests after a cancellation. */
+static void update_resignations(void)
+{
+	const struct rf_ctl_request q = {.verb = RF_CTL_RESIGN, .node = RF_CTL_FOR_SHUTDOWN};
+
 	each_volume (v) {
 		channel_close(&v->resignation);
 		v->is_leaving = is_announced && v->role >= LEAD_ACTIVE &&
@@ -182,7 +189,8 @@ void shutdown_adopt(void)
 void shutdown_examine(void)
 {
 	follow_stop_jobs();
-	report_announcement();
+	if (update_pause())
+		update_resignations();
 	if ((is_announced || supervisor.is_shutdown) && !is_any_service_moving())
 		release_inhibitor();
 	if (!supervisor.is_shutdown)
