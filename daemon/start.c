@@ -261,14 +261,14 @@ static int create_disk_queue(struct area_state *p, struct iovec *memory)
 	const uint32_t volumes = s->volumes, stride = s->id.stride_bytes;
 	/*
 	 * These are the most requests of each size that can be pending on one disk. Of a
-	 * volume's five small requests, one is for next_leader.c and one for
+	 * volume's six small requests, one is for next_leader.c and one for
 	 * handover_history.c.
 	 */
-	const uint32_t small = 5 + s->id.nodes + 5 * volumes;
+	const uint32_t small = 5 + s->id.nodes + 6 * volumes;
 	/* A pool adds lock writes and large lock reads, and two reads for listings and checks.
 	 */
 	const uint32_t locks = rf_super_is_pool(s) ? RF_CORE_LOCK_IO_MAX + 2 : 0;
-	const uint32_t medium = 3 + 5 * volumes, large = 1 + 2 * volumes + locks;
+	const uint32_t medium = 3 + 6 * volumes, large = 2 + 2 * volumes + locks;
 	const struct rf_core_config cfg = {.super = *s};
 	struct rf_disks_config disk_config = {
 		.disks = s->disk_count,

@@ -116,27 +116,37 @@ void rf_declarations_forget(const struct rf_core *c, struct volume *v)
 	memset(v->declarations.node, 0, sizeof(*v->declarations.node) * (c->nodes + 1));
 }
 
-void rf_declarations_learn(struct rf_core *c, struct volume *v, const uint8_t *region)
+static void learn_declaration(struct rf_core *c, struct volume *v, uint32_t node,
+			      const uint8_t *record)
 {
+	struct declaration *declaration = &v->declarations.node[node];
 	struct rf_ballot b;
 
+	rf_assert(node != c->me);
+	if (rf_ballot_decode(record, &c->super.id, v->number, node, &b) != RF_RECORD_OK ||
+	    b.seq < declaration->ballot_seq)
+		return;
+	declaration->ballot_seq = b.seq;
+	declaration->ballot_epoch = b.instance;
+	declaration->fence = b.fence;
+	if (b.opened_epoch && rf_locks_await_switch(c, v))
+		rf_locks_discard_reads(c);
+	v->declarations.opened_epoch = rf_max_u64(v->declarations.opened_epoch, b.opened_epoch);
+}
+
+void rf_declarations_learn(struct rf_core *c, struct volume *v, const uint8_t *region)
+{
 	if (rf_lease_is_active(v))
 		return;
-	rf_each_other (c, j) {
-		const uint8_t *record = region + (uint64_t)j * c->super.id.stride_bytes;
-		struct declaration *declaration = &v->declarations.node[j];
+	rf_each_other (c, j)
+		learn_declaration(c, v, j, region + (uint64_t)j * c->super.id.stride_bytes);
+}
 
-		if (rf_ballot_decode(record, &c->super.id, v->number, j, &b) != RF_RECORD_OK ||
-		    b.seq < declaration->ballot_seq)
-			continue;
-		declaration->ballot_seq = b.seq;
-		declaration->ballot_epoch = b.instance;
-		declaration->fence = b.fence;
-		if (b.opened_epoch && rf_locks_await_switch(c, v))
-			rf_locks_discard_reads(c);
-		v->declarations.opened_epoch =
-			rf_max_u64(v->declarations.opened_epoch, b.opened_epoch);
-	}
+void rf_declaration_on_ballot(struct rf_core *c, struct volume *v, const struct disk_op *op,
+			      const uint8_t *record)
+{
+	if (v->role == RF_ROLE_FOLLOWER)
+		learn_declaration(c, v, op->index, record);
 }
 
 bool rf_declaration_of_leader(const struct rf_core *c, const struct volume *v,
@@ -166,8 +176,13 @@ static void recheck_leader(struct rf_core *c, struct volume *v)
 	if (reserves && (v->declarations.opened_epoch < v->claim.epoch ||
 			 rf_fence_devices_differ(&leader.id, &v->local.fence.id)))
 		beats = RECHECK_BEATS;
-	if ((reserves || !is_identity_known(&leader.id)) && c->heartbeat.count % beats == 0)
+	if ((!reserves && is_identity_known(&leader.id)) || c->heartbeat.count % beats)
+		return;
+	/* In a pool, the ballot of any node can show that the host was evicted. */
+	if (v->is_foreign_lease)
 		rf_claim_request_read(c, v);
+	else
+		rf_op_read(c, OP_LEADER_BALLOT, v->number, v->claim.owner, 0);
 }
 
 /*

@@ -5,6 +5,7 @@
 
 #include "core.h"
 
+struct disk_op;
 struct volume;
 
 /* Describes this node's fence for a volume, as last reported by RF_EV_CAPABILITIES. */
@@ -47,6 +48,8 @@ struct declarations {
 void rf_declaration_init(const struct rf_core *c, struct volume *v, struct declaration *nodes);
 void rf_declaration_on_report(struct rf_core *c, struct volume *v, const struct rf_event *e);
 void rf_declarations_learn(struct rf_core *c, struct volume *v, const uint8_t *region);
+void rf_declaration_on_ballot(struct rf_core *c, struct volume *v, const struct disk_op *op,
+			      const uint8_t *record);
 /*
  * Forget which fences the other nodes use, so that a new election reads current values from the
  * quorum disks.

@@ -86,16 +86,15 @@ static uint64_t get_write_offset(const struct rf_core *c, const struct disk_requ
 }
 
 /*
- * Compute the byte ranges that a disk operation writes and reads from its type (`io->purpose`).
- * The read follows the write (rule WRITE_THEN_READ). By default, an operation for a volume
+ * Compute the byte range that a disk operation reads from its type (`io->purpose`).
+ * The read follows any write (rule WRITE_THEN_READ). By default, an operation for a volume
  * reads that volume's election records (the epoch sector and all ballots).
  */
-static void set_io_offsets(const struct rf_core *c, const struct disk_request *io,
+static void set_read_range(const struct rf_core *c, const struct disk_request *io,
 			   struct rf_effect *e)
 {
 	const struct rf_super *s = &c->super;
 	bool on_volume = io->volume != RF_NO_VOLUME;
-	uint64_t write = get_write_offset(c, io);
 	uint64_t read = on_volume ? rf_geo_region(s, io->volume) : 0;
 	uint64_t length = on_volume ? rf_geo_region_bytes(s) : 0;
 	uint32_t bucket;
@@ -132,7 +131,16 @@ static void set_io_offsets(const struct rf_core *c, const struct disk_request *i
 		read = rf_geo_slot(s, io->index);
 		length = rf_super_is_pool(s) ? 2 * s->id.stride_bytes : s->sector_bytes;
 		break;
+	case OP_LEADER_BALLOT:
+		read = rf_geo_ballot(s, io->volume, io->index);
+		length = s->sector_bytes;
+		break;
+	case OP_RENEW_RECORDS:
+		read += (uint64_t)io->index * s->id.stride_bytes;
+		length = (io->records - 1ull) * s->id.stride_bytes + s->sector_bytes;
+		break;
 	case OP_SLOTS:
+	case OP_VACANCY:
 		read = rf_geo_slot(s, 1);
 		length = rf_geo_slots_bytes(s);
 		break;
@@ -146,11 +154,20 @@ static void set_io_offsets(const struct rf_core *c, const struct disk_request *i
 	default: /* All other operation types read the volume's election records, if any. */
 		break;
 	}
+	e->io.read_offset = read;
+	e->io.read_len = (uint32_t)length;
+}
+
+static void set_io_offsets(const struct rf_core *c, const struct disk_request *io,
+			   struct rf_effect *e)
+{
+	const struct rf_super *s = &c->super;
+	const uint64_t write = get_write_offset(c, io);
+
+	set_read_range(c, io, e);
 	e->io.write_offset = write;
 	e->io.write_len =
 		(io->data_len + s->sector_bytes - 1) / s->sector_bytes * s->sector_bytes;
-	e->io.read_offset = read;
-	e->io.read_len = (uint32_t)length;
 	e->io.data = io->data;
 	e->io.data_len = io->data_len;
 	/*
@@ -158,7 +175,7 @@ static void set_io_offsets(const struct rf_core *c, const struct disk_request *i
 	 * one record.
 	 */
 	rf_assert(!io->data_len || write >= rf_geo_slot(s, 1));
-	rf_assert((write != 0) == (io->data_len != 0) && (write || length));
+	rf_assert((write != 0) == (io->data_len != 0) && (write || e->io.read_len));
 }
 
 /*
@@ -353,11 +370,14 @@ static void dispatch_completion(struct rf_core *c, const struct disk_op *op,
 		struct rf_core *c, struct volume *v, const struct disk_op *op,
 		const uint8_t *read) = {[OP_OWN_SLOT] = rf_slot_on_read,
 					[OP_PEER_SLOT] = on_peer_slot_read,
+					[OP_LEADER_BALLOT] = rf_declaration_on_ballot,
 					[OP_OWN_BALLOT] = rf_self_repair_on_ballot_read,
 					[OP_REGION] = rf_claim_on_read,
 					[OP_RENEW] = rf_lease_on_renewal,
 					[OP_SLOT] = rf_slot_on_written,
 					[OP_SLOTS] = on_slots_read,
+					[OP_VACANCY] = rf_vacancy_on_slots,
+					[OP_RENEW_RECORDS] = rf_vacancy_on_records,
 					[OP_FRESH_REGION] = rf_exclusion_on_region,
 					[OP_BALLOT] = rf_ballot_on_written,
 					[OP_HEAD] = rf_overwrite_on_head,

@@ -20,8 +20,9 @@ enum op_purpose {
 	 * hosts.
 	 */
 	OP_OWN_SLOT,
-	OP_PEER_SLOT,  /* Read the slot of another node, in a pool with its mailbox. */
-	OP_OWN_BALLOT, /* Read this node's ballot to check whether it is corrupt. */
+	OP_PEER_SLOT,     /* Read the slot of another node, in a pool with its mailbox. */
+	OP_LEADER_BALLOT, /* Read the ballot in which a leader declares its fence. */
+	OP_OWN_BALLOT,    /* Read this node's ballot to check whether it is corrupt. */
 	/*
 	 * This operation reads a volume's election records (the claim region), to find the
 	 * leader or to prepare for an election.
@@ -39,6 +40,8 @@ enum op_purpose {
 	OP_SLOT,
 	/* Read the slot records of all nodes, when joining or after winning an epoch. */
 	OP_SLOTS,
+	OP_VACANCY,       /* Read the slot records of all nodes to find the vacant node IDs. */
+	OP_RENEW_RECORDS, /* Read a part of a claim region to renew a lease. */
 	/*
 	 * This operation reads a volume's election records again after this node has won the
 	 * election (Paxos phase 2).
@@ -128,11 +131,12 @@ struct disk_request {
 	enum op_purpose purpose;
 	uint32_t volume; /* Volume number, or RF_NO_VOLUME. */
 	/*
-	 * Selects the record to access: a node ID for a slot, 0 or 1 for a state buffer, a
-	 * position in the history ring, the bucket of a lock write or check, or the request of
-	 * a lock read.
+	 * Selects the record to access: a node ID for a slot or a ballot, 0 or 1 for a state
+	 * buffer, a position in the history ring or the claim region, the bucket of a lock
+	 * write or check, or the request of a lock read.
 	 */
 	uint32_t index;
+	uint32_t records; /* Number of records that OP_RENEW_RECORDS reads. */
 	/*
 	 * Value that is passed unchanged to the completion handler in op->tag, such as a record
 	 * version, an epoch or a commit ID.

@@ -218,7 +218,7 @@ void rf_slot_mark_dirty(struct rf_core *c)
  * To renew a lease, the leader writes its disk heartbeat and then reads the volume's election
  * records. For one volume, both steps are combined in a single disk operation. Return that
  * volume, or RF_NO_VOLUME. A volume that is waiting for its first lease has priority. The other
- * volumes use separate reads after the write has completed.
+ * volumes use separate reads after the write has completed (vacancy.c).
  */
 static uint32_t choose_chained_volume(const struct rf_core *c)
 {
@@ -227,7 +227,8 @@ static uint32_t choose_chained_volume(const struct rf_core *c)
 	rf_each_volume (c, v) {
 		if (v->role == RF_ROLE_OPENING)
 			return v->number;
-		if (rf_lease_is_renewed(v) && found == RF_NO_VOLUME)
+		if (found == RF_NO_VOLUME && rf_lease_is_renewed(v) &&
+		    !rf_vacancy_defers_renewal(c, v))
 			found = v->number;
 	}
 	return found;
@@ -240,6 +241,7 @@ void rf_slot_push(struct rf_core *c)
 	if (c->slot.seq != c->io.slot.version) {
 		encode_slot(c);
 		rf_heartbeat_prepare_exit(c);
+		rf_vacancy_plan(c);
 	}
 	rf_push_slot(c, choose_chained_volume(c));
 }
@@ -247,16 +249,6 @@ void rf_slot_push(struct rf_core *c)
 uint64_t rf_slot_durable_seq(const struct rf_core *c)
 {
 	return rf_majority_value(c->io.slot.durable, c->disks);
-}
-
-static void renew_other_volumes(struct rf_core *c, const struct disk_op *op)
-{
-	struct disk_request io = {
-		.purpose = OP_RENEW, .tag = op->tag, .lease_start_ns = op->lease_start_ns};
-
-	for (io.volume = 0; io.volume < c->volumes; io.volume++)
-		if (io.volume != op->volume && rf_lease_is_renewed(&c->volume[io.volume]))
-			rf_op_start(c, op->disk, &io);
 }
 
 void rf_slot_on_written(struct rf_core *c, struct volume *v, const struct disk_op *op,
@@ -267,7 +259,7 @@ void rf_slot_on_written(struct rf_core *c, struct volume *v, const struct disk_o
 		return;
 	if (region)
 		rf_lease_on_renewal(c, v, op, region);
-	renew_other_volumes(c, op);
+	rf_vacancy_renew_leases(c, op);
 	rf_heartbeat_send_on_written(c, op->tag);
 }
 

@@ -11,14 +11,14 @@ static uint32_t count_ops(const struct rf_core_config *cfg)
 
 	/*
 	 * Reserve enough I/O operations for the worst case. Each quorum disk needs:
-	 * - 4 for this node: write its slot, and read its slot, all slots and the head of the
-	 * area.
+	 * - 5 for this node: write its slot, and read its slot, the head of the area, and all
+	 *   slots for a join and for a renewal.
 	 * - 1 per node, to read that node's slot.
-	 * - 10 per volume: three kinds of claim region read (ordinary, renewal, after an
-	 *   election), slot read after an election, ballot write, ballot read, epoch sector
-	 *   write, history write, state read and state write.
+	 * - 12 per volume: four kinds of claim region read (ordinary, whole and partial
+	 *   renewal, after an election), slot read after an election, ballot write, two kinds
+	 *   of ballot read, epoch sector write, history write, state read and state write.
 	 */
-	return s->disk_count * (4 + s->id.nodes + 10 * s->volumes +
+	return s->disk_count * (5 + s->id.nodes + 12 * s->volumes +
 				(rf_super_is_pool(s) ? 2 * RF_CORE_LOCK_IO_MAX + 1 : 0));
 }
 

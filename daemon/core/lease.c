@@ -209,18 +209,32 @@ static void restore_epoch_sector(struct rf_core *c, struct volume *v, uint32_t d
 	rf_epoch_sector_update(c, v, RF_EPOCH_CLAIMED);
 }
 
+bool rf_lease_accepts_renewal(const struct volume *v, const struct disk_op *op)
+{
+	return rf_lease_is_renewed(v) && v->lease.open_seq && op->tag >= v->lease.open_seq;
+}
+
+void rf_lease_count_renewal(struct rf_core *c, struct volume *v, const struct disk_op *op)
+{
+	uint64_t *renewed_ns = &v->lease.renewed_ns[op->disk];
+
+	rf_assert(rf_lease_accepts_renewal(v, op));
+	*renewed_ns = rf_max_u64(*renewed_ns,
+				 RF_RULE(TIME_BEFORE, true) ? op->lease_start_ns : c->now);
+	extend_lease(c, v, op->lease_start_ns);
+}
+
 void rf_lease_on_renewal(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			 const uint8_t *region)
 {
-	struct lease *l = &v->lease;
 	enum rf_claim_verdict verdict;
-	uint64_t at = RF_RULE(TIME_BEFORE, true) ? op->lease_start_ns : c->now;
 
-	if (!rf_lease_is_renewed(v) || !l->open_seq || op->tag < l->open_seq)
+	if (!rf_lease_accepts_renewal(v, op))
 		return;
 	verdict = rf_claim_evaluate(c, v, op, region, v->leadership.epoch);
 	if (!rf_lease_is_renewed(v))
 		return;
+	v->lease.owned_ns[op->disk] = verdict == RF_CLAIM_OWNED ? op->submitted_ns : 0;
 	if (RF_RULE(RENEW_CHECK, verdict == RF_CLAIM_SUPERSEDED)) {
 		if (rf_lease_is_active(v))
 			rf_leadership_on_superseded(c, v);
@@ -235,8 +249,7 @@ void rf_lease_on_renewal(struct rf_core *c, struct volume *v, const struct disk_
 		return;
 	if (verdict == RF_CLAIM_OTHER && rf_lease_is_active(v))
 		restore_epoch_sector(c, v, op->disk, region);
-	l->renewed_ns[op->disk] = rf_max_u64(l->renewed_ns[op->disk], at);
-	extend_lease(c, v, op->lease_start_ns);
+	rf_lease_count_renewal(c, v, op);
 }
 
 /*

@@ -16,6 +16,11 @@ struct lease {
 	uint64_t open_seq;
 	/* For each disk, the start time of the last successful renewal. */
 	uint64_t renewed_ns[RF_DISKS_MAX];
+	/*
+	 * For each disk, the start time of the last renewal's read of the whole claim region;
+	 * 0 = that read did not show this node as the owner.
+	 */
+	uint64_t owned_ns[RF_DISKS_MAX];
 	/* Time at which the lease expires; 0 = there is no lease yet. */
 	uint64_t deadline_ns;
 	/* The lease deadline that was last sent to the fence. */
@@ -72,6 +77,10 @@ void rf_lease_reset(struct volume *v);
 void rf_lease_restore(const struct rf_core *c, struct volume *v, uint64_t deadline_ns);
 void rf_lease_open(struct rf_core *c, struct volume *v);
 void rf_lease_on_slot_encoded(struct volume *v, uint64_t seq);
+/* Return true if the read `op` follows a slot record that can renew the lease. */
+bool rf_lease_accepts_renewal(const struct volume *v, const struct disk_op *op);
+/* Count the disk of `op` towards the lease, because its records show no later epoch. */
+void rf_lease_count_renewal(struct rf_core *c, struct volume *v, const struct disk_op *op);
 void rf_lease_on_renewal(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			 const uint8_t *region);
 void rf_lease_on_fence_report(struct rf_core *c, struct volume *v);

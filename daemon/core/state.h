@@ -56,6 +56,7 @@
 #include "sharing.h"
 #include "step.h"
 #include "stop.h"
+#include "vacancy.h"
 
 /*
  * A newly started daemon continues its sequence numbers at the highest number that it has read
@@ -105,6 +106,7 @@ struct volume {
 	struct exclusion exclusion;    /* exclusion.c */
 	struct rf_epoch sector_record; /* exclusion.c */
 	struct lease lease;            /* lease.c */
+	struct volume_vacancy vacancy; /* vacancy.c */
 	struct cache_flush flush;      /* cache.c */
 	struct commit commit;          /* commit.c */
 
@@ -155,6 +157,7 @@ struct rf_core {
 	struct rollback rollback;   /* rollback.c */
 	struct overwrite overwrite; /* overwrite.c */
 	struct sharing sharing;     /* sharing.c */
+	struct vacancy vacancy;     /* vacancy.c */
 	struct rivals rivals;       /* rivals.c */
 	/* True if an election record of any volume is unreadable on a quorum disk. */
 	bool is_damaged;            /* self_repair.c */

@@ -105,6 +105,7 @@ E2E_TESTS := \
 	tests/e2e/nofile-limit.sh \
 	tests/e2e/log-write-failure.sh \
 	tests/e2e/many-volumes.sh \
+	tests/e2e/idle-reads.sh \
 	tests/e2e/key-mismatch.sh \
 	tests/e2e/leader-query.sh \
 	tests/e2e/hooks.sh \

@@ -91,6 +91,7 @@ check-sim: $(B)/bin/rf-sim
 	@$(call rf_simulate,sim/pool-moves,rf-sim,600) --profile pool-moves
 	@$(call rf_simulate,sim/stops,rf-sim,600) --profile stops
 	@$(call rf_simulate,sim/orderly,rf-sim,200) --profile orderly
+	@$(call rf_simulate,sim/vacant,rf-sim,180) --profile vacant
 	@tests/sim/core/test-compare-traces $(B)/bin/rf-sim
 
 # Prints the simulated cost of 3 to 128 nodes and 1 to 256 volumes.

@@ -720,9 +720,28 @@ static void add_migrations(struct fault_mix *a)
 	memset(a->torn_disk, 0, sizeof(a->torn_disk));
 }
 
+/*
+ * Draws another profile, and adds so many volumes and unused node IDs that leaders skip the
+ * vacant ballots. Hosts leave often, which makes their IDs vacant too.
+ */
+static void draw_vacant(struct fault_mix *a, uint64_t seed)
+{
+	static const char *const bases[] = {"swarm", "restarts", "moves",  "disks",   "lags",
+					    "rot",   "ghosts",   "clones", "rollback"};
+
+	fault_mix_draw(a, seed, bases[seed % (sizeof(bases) / sizeof(bases[0]))]);
+	a->profile = "vacant";
+	a->nodes = a->nodes < 3 ? a->nodes : 3;
+	a->absent = 0;
+	a->unused_ids = 8;
+	a->volumes = 6;
+	a->weight[F_VM_PAUSE] = 0; /* The added volumes use gates (A4). */
+	a->weight[F_SHUTDOWN] += 8;
+}
+
 void fault_mix_print_profiles(void)
 {
-	puts("swarm\nrestarts\nmoves\npool-moves\nstops\norderly");
+	puts("swarm\nrestarts\nmoves\npool-moves\nstops\norderly\nvacant");
 	for (uint32_t i = 0; i < PROFILES; i++)
 		puts(profiles[i].name);
 }
@@ -749,6 +768,10 @@ int fault_mix_draw(struct fault_mix *a, uint64_t seed, const char *profile)
 	}
 	if (profile && !strcmp(profile, "orderly")) {
 		fault_mix_draw_orderly(a, seed);
+		return 0;
+	}
+	if (profile && !strcmp(profile, "vacant")) {
+		draw_vacant(a, seed);
 		return 0;
 	}
 	if (profile && !strcmp(profile, "restarts")) {

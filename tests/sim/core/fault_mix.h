@@ -113,6 +113,7 @@ enum direct_fence { DIRECT_OFF, DIRECT_EXPIRY, DIRECT_RESERVATION };
 struct fault_mix {
 	const char *profile;
 	uint32_t nodes, disks, volumes, quorum;
+	uint32_t unused_ids; /* The area has this many node IDs without a host. */
 	struct rf_timing timing;
 	uint32_t weight[F_COUNT];
 	/* These are the mean interval between faults and the length of the fault phase. */

@@ -134,7 +134,7 @@ static void init_superblock(struct sim *w)
 	memset(s, 0, sizeof(*s));
 	memset(s->id.cluster, 0xc1, RF_UUID_BYTES);
 	memset(s->id.area, 0xa1, RF_UUID_BYTES);
-	s->id.nodes = a->nodes;
+	s->id.nodes = a->nodes + a->unused_ids;
 	s->id.stride_bytes = 4096;
 	s->sector_bytes = 512;
 	s->volumes = a->volumes;

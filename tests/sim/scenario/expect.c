@@ -224,14 +224,17 @@ static void expect_ops(struct script *s)
 }
 
 /*
- * Implements "expect-count disk-ops <= K", which counts the operations in the current window.
+ * Implements "expect-count disk-ops|disk-kib <= K", which counts the operations or the
+ * transferred data in the current window.
  */
 static void expect_count(struct script *s)
 {
 	const char *what = next_word(s, "what");
-	uint64_t have = s->w->counters.disk_ops - s->window_ops;
+	const bool counts_data = !strcmp(what, "disk-kib");
+	uint64_t have = counts_data ? (s->w->counters.disk_bytes - s->window_bytes) / 1024
+				    : s->w->counters.disk_ops - s->window_ops;
 
-	if (strcmp(what, "disk-ops"))
+	if (!counts_data && strcmp(what, "disk-ops"))
 		fail(s, "cannot count %s", what);
 	else if (!relation_holds(s, have))
 		fail(s, "there were %llu", (unsigned long long)have);

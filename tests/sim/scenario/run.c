@@ -64,6 +64,7 @@ static void open_window(struct script *s, bool expectation)
 		s->window = s->cursor = s->count;
 		s->window_at = s->w->now;
 		s->window_ops = s->w->counters.disk_ops;
+		s->window_bytes = s->w->counters.disk_bytes;
 	}
 	s->expecting = expectation;
 	s->expected += expectation;
@@ -101,7 +102,7 @@ static bool run(struct script *s, const char *file, FILE *transcript)
 	s->line = s->count = s->window = s->cursor = s->expected = 0;
 	s->has_cluster = s->failed = s->expecting = s->broken = s->writes = false;
 	s->oracles = true;
-	s->window_at = s->window_ops = 0;
+	s->window_at = s->window_ops = s->window_bytes = 0;
 	memset(s->previous_incarnation, 0, sizeof(s->previous_incarnation));
 	w->listen = listen;
 	w->listener = s;

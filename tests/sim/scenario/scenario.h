@@ -36,7 +36,7 @@ struct script {
 	 */
 	struct logged_decision *decisions;
 	uint32_t count, capacity, window, cursor;
-	uint64_t window_at, window_ops;
+	uint64_t window_at, window_ops, window_bytes;
 	bool expecting; /* The previous line was an expectation. */
 
 	/* For each node, this is the incarnation that died last. */
