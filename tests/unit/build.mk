@@ -34,6 +34,8 @@ $(B)/tests/device-name: private LDLIBS += -Wl,--wrap=fstat,--wrap=rf_block_find
 $(call rf_unit_test,lib,test_exclusion.c)
 $(call rf_unit_test,lib,test_fence_caps.c support.c)
 $(call rf_unit_test,lib,test_geometry.c support.c)
+$(call rf_unit_test,cli,test_loops.c)
+$(B)/tests/loops: private LDLIBS += -Wl,--wrap=ioctl
 $(call rf_unit_test,lib,test_mounts.c)
 $(call rf_unit_test,lib,test_multipath.c)
 $(call rf_unit_test,lib,test_process.c)

@@ -5,10 +5,13 @@
 #include <linux/loop.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -18,9 +21,10 @@
 #include "loops.h"
 
 #define QUERY_TIMEOUT_MS 3000
+#define STALL_MS 250
 
 struct loop_reply {
-	size_t index;
+	size_t index; /* An index beyond the last device means that the child exits. */
 	pid_t pid;
 	dev_t lower;
 	int error;
@@ -61,27 +65,40 @@ static int add_loop_device(struct rf_loop_devices *loops, const struct rf_block 
 	return l->file ? 0 : -ENOMEM;
 }
 
-/*
- * The ioctl reads the attributes of the backing file (loop_get_status() in
- * drivers/block/loop.c). That blocks if an NFS or FUSE server hangs, so each query has its own
- * process.
- */
-static int start_loop_query(const struct rf_loop_devices *loops, size_t index, int reply_fd)
+/* Runs in a child. Takes the next loop device from `next` until none is left. */
+[[noreturn]] static void answer_loop_queries(const struct rf_loop_devices *loops,
+					     atomic_size_t *next)
 {
-	struct loop_reply r = {.index = index};
-	struct loop_info64 info = {0};
+	struct loop_reply r = {.pid = getpid()};
+
+	do {
+		struct loop_info64 info = {0};
+
+		r.index = (*next)++;
+		if (r.index < loops->count && loops->loop[r.index].is_on_fuse)
+			continue;
+		if (r.index < loops->count) {
+			const int fd = open(loops->loop[r.index].path, O_RDONLY | O_CLOEXEC);
+
+			r.error = fd < 0 || ioctl(fd, LOOP_GET_STATUS64, &info) ? errno : 0;
+			r.lower = info.lo_rdevice ?: info.lo_device;
+			close(fd);
+		}
+		if (write(0, &r, sizeof(r)) < 0)
+			_exit(EXIT_FAILURE);
+	} while (r.index < loops->count);
+	_exit(EXIT_SUCCESS);
+}
+
+static int start_loop_queries(const struct rf_loop_devices *loops, atomic_size_t *next,
+			      int reply_fd)
+{
 	const pid_t pid = rf_fork(&(struct rf_child){
 		.death_signal = SIGKILL, .fds = RF_FDS(reply_fd), .closes_other_fds = true});
-	int fd;
 
-	if (pid)
-		return pid < 0 ? -errno : 0;
-	fd = open(loops->loop[index].path, O_RDONLY | O_CLOEXEC);
-	r.error = fd < 0 || ioctl(fd, LOOP_GET_STATUS64, &info) ? errno : 0;
-	close(fd);
-	r.pid = getpid();
-	r.lower = info.lo_rdevice ?: info.lo_device;
-	_exit(write(0, &r, sizeof(r)) < 0 ? EXIT_FAILURE : EXIT_SUCCESS);
+	if (!pid)
+		answer_loop_queries(loops, next);
+	return pid < 0 ? -errno : 0;
 }
 
 static void store_loop_reply(struct rf_loop_device *l, const struct loop_reply *r)
@@ -93,24 +110,57 @@ static void store_loop_reply(struct rf_loop_device *l, const struct loop_reply *
 		l->is_on_fuse = r->error == ENOTCONN || !strcmp(l->file, "/");
 }
 
+/*
+ * The ioctl reads the attributes of the backing file (loop_get_status() in
+ * drivers/block/loop.c). That blocks if an NFS or FUSE server hangs, so a child makes the
+ * queries. Each stall doubles the number of children. One child for each device would overload
+ * a host that stops many volumes at once.
+ */
+static int collect_loop_replies(struct rf_loop_devices *loops, atomic_size_t *next,
+				const int replies[2])
+{
+	int rc = start_loop_queries(loops, next, replies[1]);
+	struct loop_reply r;
+
+	for (size_t children = !rc, silent_ms = 0; children && silent_ms < QUERY_TIMEOUT_MS;) {
+		if (poll(&(struct pollfd){.fd = replies[0], .events = POLLIN}, 1, STALL_MS) >
+			    0 &&
+		    read(replies[0], &r, sizeof(r)) == sizeof(r)) {
+			silent_ms = 0;
+			if (r.index < loops->count) {
+				store_loop_reply(&loops->loop[r.index], &r);
+			} else {
+				waitpid(r.pid, NULL, 0);
+				children--;
+			}
+		} else if (!rc && *next < loops->count && children < loops->count) {
+			for (size_t n = MIN(children, loops->count - children); n && !rc; n--) {
+				rc = start_loop_queries(loops, next, replies[1]);
+				children += !rc;
+			}
+		} else {
+			silent_ms += STALL_MS;
+		}
+	}
+	return rc;
+}
+
 static int query_loop_devices(struct rf_loop_devices *loops)
 {
-	struct loop_reply r;
-	int replies[2], rc = 0;
+	atomic_size_t *next;
+	int replies[2], rc;
 
+	if (!loops->count)
+		return 0;
 	if (pipe2(replies, O_CLOEXEC))
 		return -errno;
-	for (size_t i = 0; !rc && i < loops->count; i++)
-		if (!loops->loop[i].is_on_fuse)
-			rc = start_loop_query(loops, i, replies[1]);
-	close(replies[1]);
-	while (poll(&(struct pollfd){.fd = replies[0], .events = POLLIN}, 1, QUERY_TIMEOUT_MS) >
-		       0 &&
-	       read(replies[0], &r, sizeof(r)) == sizeof(r)) {
-		store_loop_reply(&loops->loop[r.index], &r);
-		waitpid(r.pid, NULL, 0);
-	}
+	next = mmap(NULL, sizeof(*next), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1,
+		    0);
+	rc = next == MAP_FAILED ? -errno : collect_loop_replies(loops, next, replies);
+	if (next != MAP_FAILED)
+		munmap(next, sizeof(*next));
 	close(replies[0]);
+	close(replies[1]);
 	return rc;
 }
 

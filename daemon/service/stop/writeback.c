@@ -216,11 +216,13 @@ static int run_workers(const struct rf_writeback *w, const struct device_list *l
 bool rf_writeback_run(const struct rf_writeback *w, char text[RF_STOP_TEXT_BYTES])
 {
 	struct device_list l = {.request = w};
-	const int mounts_rc = rf_mounts_load(&l.mounts);
-	const int loops_rc = rf_loop_devices_load(&l.loops, &l.mounts);
-	int rc;
+	int mounts_rc, loops_rc, rc;
 
 	*text = 0;
+	if (!w->devices_bytes && !w->uses_server && !rf_writeback_has_service(w->volume))
+		return true;
+	mounts_rc = rf_mounts_load(&l.mounts);
+	loops_rc = rf_loop_devices_load(&l.loops, &l.mounts);
 	list_volume_devices(&l, w);
 	rc = l.bytes ? run_workers(w, &l, text) : 0;
 	rc = rc ?: mounts_rc ?: loops_rc ?: -l.error;
