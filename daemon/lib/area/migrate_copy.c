@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Fills a new quorum area with a copy of the old area's records during `ringfence change`. The
- * nodes keep writing to the old area after this copy, so each node transfers its newer data
- * when it switches to the new area. See migrate_read.h.
- */
-#include "migrate_read.h"
+/* Generates the records of a new quorum area. See migrate_copy.h. */
+#include "migrate_copy.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -31,46 +27,24 @@ void rf_migrate_convert_slot(struct rf_slot *slot, const struct rf_super *to)
 	slot->change = RF_CHANGE_ABLE | (slot->change & RF_CHANGE_REPORTS);
 }
 
-static void write_blank_records(struct rf_store *to)
-{
-	for (uint64_t i = 0; i < record_count(&to->super); i++) {
-		struct record r = record_at(&to->super, i);
-		union rf_decoded_record t;
-
-		memset(&t, 0, sizeof(t));
-		t.seq = 1;
-		if (r.kind == RF_KIND_SLOT) {
-			t.slot.state = RF_SLOT_FREE;
-			t.slot.change = RF_CHANGE_COPIED;
-		} else if (r.kind == RF_KIND_MAILBOX) {
-			t.mailbox.order = RF_ORDER_NONE;
-		} else if (r.kind == RF_KIND_EPOCH) {
-			t.epoch.state = RF_EPOCH_NONE;
-		}
-		if (r.kind != RF_KIND_SUPERBLOCK && r.kind != RF_KIND_VOLUME)
-			rf_store_put(to, RF_ALL_DISKS,
-				     (struct rf_record_id){(uint16_t)r.kind, r.volume, r.index,
-							   r.part},
-				     &t);
-	}
-}
-
 /*
  * Copies a node's slot (its heartbeat record) to the new area. The slot keeps its joined or
  * left state, so that a crashed node does not appear to have left cleanly. Returns NULL or an
  * error message.
  */
-static const char *copy_node_slot(struct rf_store *from, struct rf_store *to, uint32_t node)
+static const char *copy_node_slot(struct rf_area_copy *copy, uint32_t node)
 {
 	const struct rf_record_id slot = {RF_KIND_SLOT, 0, node, 0};
-	union rf_decoded_record t;
+	union rf_decoded_record t = {.slot = {.seq = 1, .state = RF_SLOT_FREE}};
 
-	if (!rf_store_is_majority(from, rf_store_get(from, slot, &t)))
-		return "a node's slot (heartbeat record) is unreadable. Run `ringfence verify` "
-		       "for details";
-	rf_migrate_convert_slot(&t.slot, &to->super);
+	if (node <= copy->from->super.id.nodes) {
+		if (!rf_store_is_majority(copy->from, rf_store_get(copy->from, slot, &t)))
+			return "a node's slot (heartbeat record) is unreadable. Run `ringfence "
+			       "verify` for details";
+		rf_migrate_convert_slot(&t.slot, copy->to);
+	}
 	t.slot.change |= RF_CHANGE_COPIED;
-	rf_store_put(to, RF_ALL_DISKS, slot, &t);
+	copy->slot[node] = t.slot;
 	return NULL;
 }
 
@@ -79,92 +53,154 @@ static const char *copy_node_slot(struct rf_store *from, struct rf_store *to, ui
  * stores the cluster-wide maintenance mode, so a node that `ringfence change` adds gets the
  * mode from the mailbox of node 1. Returns NULL or an error message.
  */
-static const char *copy_node_mailbox(struct rf_store *from, struct rf_store *to, uint32_t node)
+static const char *copy_node_mailbox(struct rf_area_copy *copy, uint32_t node)
 {
-	const bool is_added = node > from->super.id.nodes;
+	const bool is_added = node > copy->from->super.id.nodes;
 	const struct rf_record_id source = {RF_KIND_MAILBOX, 0, is_added ? 1 : node, 0};
 	union rf_decoded_record t;
 
-	if (!rf_store_is_majority(from, rf_store_get(from, source, &t)))
+	if (!rf_store_is_majority(copy->from, rf_store_get(copy->from, source, &t)))
 		return "a node's mailbox (the record for stop and maintenance requests) is "
 		       "unreadable. Run `ringfence verify` for details";
 	if (is_added)
 		t.mailbox = (struct rf_mailbox){
 			.seq = 1, .order = RF_ORDER_NONE, .maintenance = t.mailbox.maintenance};
-	if (t.mailbox.from > to->super.id.nodes)
+	if (t.mailbox.from > copy->to->id.nodes)
 		t.mailbox.from = 0;
-	rf_store_put(to, RF_ALL_DISKS, (struct rf_record_id){RF_KIND_MAILBOX, 0, node, 0}, &t);
+	copy->mailbox[node] = t.mailbox;
 	return NULL;
 }
 
 /*
- * Copies the list of a volume's past leaders from the old quorum area to the new one. Entries
- * of nodes that are being removed from the cluster are dropped, because a record with an
- * unknown node ID is invalid.
+ * Copies the list of a volume's past leaders from the old quorum area. Entries of nodes that
+ * are being removed from the cluster are dropped, because a record with an unknown node ID is
+ * invalid.
  */
-static void copy_history(struct rf_store *from, struct rf_store *to, uint32_t volume)
+static void copy_history(struct rf_area_copy *copy, uint32_t volume)
 {
-	uint64_t epoch[RF_HISTORY_MAX] = {0};
+	const struct rf_super *from = &copy->from->super, *to = copy->to;
 	union rf_decoded_record t;
 
-	for (uint32_t i = 0; i < from->super.history; i++) {
-		struct rf_record_id at = {RF_KIND_HISTORY, volume, i, 0};
+	copy->history_of = volume + 1;
+	for (uint32_t i = 0; i < to->history; i++)
+		copy->history[i] = (struct rf_history){.seq = 1};
+	for (uint32_t i = 0; volume < from->volumes && i < from->history; i++) {
+		struct rf_history *entry;
 
-		rf_store_get(from, at, &t);
-		at.index = (uint32_t)(t.history.epoch % to->super.history);
-		if (t.history.epoch <= epoch[at.index] || t.history.owner > to->super.id.nodes)
+		rf_store_get(copy->from, (struct rf_record_id){RF_KIND_HISTORY, volume, i, 0},
+			     &t);
+		entry = &copy->history[t.history.epoch % to->history];
+		if (t.history.epoch <= entry->epoch || t.history.owner > to->id.nodes)
 			continue;
-		if (t.history.prev_owner > to->super.id.nodes)
+		if (t.history.prev_owner > to->id.nodes)
 			t.history.prev_owner = 0;
-		epoch[at.index] = t.history.epoch;
-		rf_store_put(to, RF_ALL_DISKS, at, &t);
+		*entry = t.history;
 	}
 }
 
-static const char *copy_claims(struct rf_store *from, struct rf_store *to, uint32_t volume,
-			       const struct rf_migrated_state *l)
+/* Releases the unused part of a state's buffer, because the copy holds one for each volume. */
+static void shrink_state(struct rf_newest_state *state)
 {
+	memmove(state->payload + state->bytes, state->annex.data, state->annex.bytes);
+	state->payload = realloc(state->payload, state->bytes + state->annex.bytes + 1)
+				 ?: state->payload;
+	state->annex.data = state->payload + state->bytes;
+}
+
+static const char *copy_volume(struct rf_area_copy *copy, uint32_t volume)
+{
+	struct rf_store *from = copy->from;
+	const struct rf_super *to = copy->to;
 	const struct rf_record_id sector = {RF_KIND_EPOCH, volume, 0, 0};
-	const bool is_pool = rf_super_is_pool(&to->super);
-	const struct rf_record_id at = {RF_KIND_BALLOT, volume,
-					is_pool ? rf_host_of_lease(volume) : 1, 0};
-	struct rf_ballot ballot =
-		rf_migrate_make_ballot(l->epoch, at.index, (struct rf_ballot){0});
-	uint32_t holder = l->state.node - 1 < to->super.id.nodes ? l->state.node : 1;
+	const bool is_pool = rf_super_is_pool(to);
+	const struct rf_record_id ballot = {RF_KIND_BALLOT, volume,
+					    is_pool ? rf_host_of_lease(volume) : 1, 0};
+	struct rf_volume_copy *v = &copy->volume[volume];
+	struct rf_migrated_state old;
+	const bool is_read =
+		rf_migrate_read_volume(from, RF_ALL_DISKS, to->id.area, volume, &old);
 	union rf_decoded_record t;
 
-	if (rf_store_get(from, sector, &t) && t.epoch.owner <= to->super.id.nodes)
-		rf_store_put(to, RF_ALL_DISKS, sector, &t);
-	/* The eviction of a host that has not switched needs its LUNs (rule EVICT_KNOWN_LUNS).
-	 */
-	if (is_pool && rf_store_is_majority(from, rf_store_get(from, at, &t)))
-		ballot.fence = t.ballot.fence;
-	rf_store_put(to, RF_ALL_DISKS, at, &ballot);
-	if (!rf_store_put_state(to, RF_ALL_DISKS,
-				(struct rf_record_id){RF_KIND_STATE, volume, holder, 0},
-				&l->state))
+	v->state = old.state;
+	if (!is_read)
+		return "a volume's election records or application state records are "
+		       "unreadable. Run `ringfence verify` for details";
+	if (v->state.bytes > rf_geo_payload_bytes(to))
 		return "the application state stored for a volume is larger than "
 		       "--state-bytes. Choose a larger value";
+	shrink_state(&v->state);
+	v->state_node = v->state.node - 1 < to->id.nodes ? v->state.node : 1;
+	if (rf_store_get(from, sector, &t) && t.epoch.owner <= to->id.nodes)
+		v->sector = t.epoch;
+	v->ballot_node = ballot.index;
+	v->ballot = rf_migrate_make_ballot(old.epoch, ballot.index, (struct rf_ballot){0});
+	/* The eviction of a host that has not switched needs its LUNs (rule EVICT_KNOWN_LUNS).
+	 */
+	if (is_pool && rf_store_is_majority(from, rf_store_get(from, ballot, &t)))
+		v->ballot.fence = t.ballot.fence;
 	return NULL;
 }
 
-const char *rf_migrate_copy_area(struct rf_store *from, struct rf_store *to)
+const char *rf_area_copy_read(struct rf_area_copy *copy, struct rf_store *from,
+			      const struct rf_super *to)
 {
 	const char *why = NULL;
-	struct rf_migrated_state l;
 
-	write_blank_records(to);
-	for (uint32_t n = 1; n <= from->super.id.nodes && n <= to->super.id.nodes && !why; n++)
-		why = copy_node_slot(from, to, n);
-	for (uint32_t n = 1; n <= to->super.id.nodes && !why; n++)
-		why = copy_node_mailbox(from, to, n);
-	for (uint32_t v = 0; v < from->super.volumes && !why; v++) {
-		copy_history(from, to, v);
-		why = rf_migrate_read_volume(from, RF_ALL_DISKS, to->super.id.area, v, &l)
-			      ? copy_claims(from, to, v, &l)
-			      : "a volume's election records or application state records are "
-				"unreadable. Run `ringfence verify` for details";
-		free(l.state.payload);
-	}
+	memset(copy, 0, sizeof(*copy));
+	copy->from = from;
+	copy->to = to;
+	for (uint32_t v = 0; v < to->volumes; v++)
+		copy->volume[v].sector = (struct rf_epoch){.seq = 1, .state = RF_EPOCH_NONE};
+	for (uint32_t n = 1; n <= to->id.nodes && !why; n++)
+		why = copy_node_slot(copy, n);
+	for (uint32_t n = 1; n <= to->id.nodes && !why; n++)
+		why = copy_node_mailbox(copy, n);
+	for (uint32_t v = 0; v < from->super.volumes && !why; v++)
+		why = copy_volume(copy, v);
 	return why;
+}
+
+void rf_area_copy_encode(struct rf_area_copy *copy, const struct record *r, void *raw)
+{
+	static const struct rf_ballot blank_ballot = {.seq = 1};
+	static const struct rf_state blank_state = {.seq = 1};
+	const struct rf_area_id *id = &copy->to->id;
+	const struct rf_volume_copy *v =
+		&copy->volume[r->kind == RF_KIND_LOCKS ? 0 : r->volume];
+
+	switch (r->kind) {
+	case RF_KIND_SLOT:
+		rf_slot_encode(raw, id, r->index, &copy->slot[r->index]);
+		break;
+	case RF_KIND_MAILBOX:
+		rf_mailbox_encode(raw, id, r->index, &copy->mailbox[r->index]);
+		break;
+	case RF_KIND_EPOCH:
+		rf_epoch_encode(raw, id, r->volume, &v->sector);
+		break;
+	case RF_KIND_BALLOT:
+		rf_ballot_encode(raw, id, r->volume, r->index,
+				 r->index == v->ballot_node ? &v->ballot : &blank_ballot);
+		break;
+	case RF_KIND_HISTORY:
+		if (copy->history_of != r->volume + 1)
+			copy_history(copy, r->volume);
+		rf_history_encode(raw, id, r->volume, r->index, &copy->history[r->index]);
+		break;
+	case RF_KIND_STATE:
+		if (r->index == v->state_node && !r->part)
+			rf_migrate_encode_state(raw, id, r, &v->state);
+		else
+			rf_state_encode(raw, id, r->volume, r->index, r->part, &blank_state);
+		break;
+	case RF_KIND_LOCKS:
+		rf_lock_record_init(raw, id, r->volume, r->index, 0);
+		break;
+	}
+}
+
+void rf_area_copy_free(struct rf_area_copy *copy)
+{
+	for (uint32_t v = 0; v < RF_VOLUMES_MAX; v++)
+		free(copy->volume[v].state.payload);
 }

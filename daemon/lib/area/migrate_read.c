@@ -11,27 +11,30 @@
 #include <string.h>
 #include <sys/param.h>
 
+void rf_migrate_encode_state(void *raw, const struct rf_area_id *id, const struct record *r,
+			     const struct rf_newest_state *state)
+{
+	struct rf_state record = {.seq = 2,
+				  .epoch = state->epoch,
+				  .version = state->version,
+				  .length_bytes = state->bytes};
+
+	rf_state_pack(raw, r->capacity_bytes, &record, state->payload, state->annex.data,
+		      state->annex.bytes);
+	rf_state_encode(raw, id, r->volume, r->index, r->part, &record);
+}
+
 static uint32_t write_store_record(struct rf_store *s, uint32_t disks, struct rf_record_id at,
 				   const void *decoded, const struct rf_newest_state *state)
 {
 	const struct record r = record_locate(&s->super, at.kind, at.volume, at.index, at.part);
 	uint8_t *buf = rf_store_alloc_buffer(r.capacity_bytes);
 	uint32_t good = 0;
-	struct rf_state record;
 
 	if (!buf)
 		return 0;
-	if (state) {
-		record = (struct rf_state){.seq = 2,
-					   .epoch = state->epoch,
-					   .version = state->version,
-					   .length_bytes = state->bytes};
-		rf_state_pack(buf, r.capacity_bytes, &record, state->payload, state->annex.data,
-			      state->annex.bytes);
-		decoded = &record;
-	}
-	if (at.kind == RF_KIND_LOCKS)
-		rf_lock_record_init(buf, &s->super.id, at.volume, at.index, 0);
+	if (state)
+		rf_migrate_encode_state(buf, &s->super.id, &r, state);
 	else
 		rf_record_encode(buf, &s->super.id, at, decoded);
 	rf_for_each_disk (s, disks, d)

@@ -20,6 +20,10 @@
  */
 uint32_t rf_store_put(struct rf_store *s, uint32_t disks, struct rf_record_id at,
 		      const void *decoded);
+/* Encodes a copy of a committed state as the record `r`. `raw` holds r->capacity_bytes zeros.
+ */
+void rf_migrate_encode_state(void *raw, const struct rf_area_id *id, const struct record *r,
+			     const struct rf_newest_state *state);
 /*
  * Writes a copy of a committed state, with its epoch and version unchanged, to the state record
  * `at`. That record may belong to a node other than the one that committed the state. Returns
@@ -73,11 +77,5 @@ struct rf_ballot rf_migrate_make_ballot(uint64_t epoch, uint32_t node, struct rf
  * to the `ringfence change` request.
  */
 void rf_migrate_convert_slot(struct rf_slot *slot, const struct rf_super *to);
-
-/*
- * Writes all records of the new area `to`, except superblocks and volume descriptors, from the
- * current contents of `from`. Returns NULL or an error message.
- */
-const char *rf_migrate_copy_area(struct rf_store *from, struct rf_store *to);
 
 #endif

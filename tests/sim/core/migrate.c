@@ -5,6 +5,7 @@
  * simulated command does not ask the nodes first and does nothing after its decision. Copying,
  * freezing and switching use the real code.
  */
+#include "daemon/lib/area/migrate_copy.h"
 #include "daemon/migrate/switch.h"
 #include "oracle.h"
 
@@ -82,6 +83,27 @@ static void draw_new_area(struct sim *w, uint32_t n)
 	}
 }
 
+static bool copy_area(struct rf_store *from, struct rf_store *to)
+{
+	static struct rf_area_copy copy;
+	const bool is_read = !rf_area_copy_read(&copy, from, &to->super);
+
+	for (uint64_t n = 0; is_read && n < record_count(&to->super); n++) {
+		const struct record r = record_at(&to->super, n);
+		void *raw;
+
+		if (r.kind == RF_KIND_SUPERBLOCK || r.kind == RF_KIND_VOLUME)
+			continue;
+		raw = rf_store_alloc_buffer(r.capacity_bytes);
+		rf_area_copy_encode(&copy, &r, raw);
+		rf_for_each_disk (to, RF_ALL_DISKS, d)
+			to->write(to, d, r.offset_bytes, raw, r.capacity_bytes);
+		free(raw);
+	}
+	rf_area_copy_free(&copy);
+	return is_read;
+}
+
 static void propose_change(struct sim *w)
 {
 	struct migration *m = &w->migration;
@@ -89,7 +111,7 @@ static void propose_change(struct sim *w)
 
 	draw_new_area(w, m->newest + 1);
 	to = area_store(w, m->newest + 1, NULL);
-	if (rf_migrate_copy_area(&from.store, &to.store)) {
+	if (!copy_area(&from.store, &to.store)) {
 		free_area(&m->areas[m->newest + 1]);
 		return;
 	}

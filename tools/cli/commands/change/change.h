@@ -18,7 +18,7 @@
 #ifndef RF_TOOLS_CLI_COMMANDS_CHANGE_CHANGE_H
 #define RF_TOOLS_CLI_COMMANDS_CHANGE_CHANGE_H
 
-#include "daemon/lib/area/migrate_read.h"
+#include "daemon/lib/area/migrate_copy.h"
 #include "daemon/lib/area/redirect.h"
 #include "daemon/lib/config/config.h"
 #include "daemon/lib/format/timing.h"
@@ -93,11 +93,8 @@ int change_run(const struct change_request *wanted, int argc, char **argv);
 
 /* Selects the requested node, and each node that is confirmed to be off and has no vote. */
 int retired_nodes_plan(struct change *c);
-/*
- * Writes free slots to the new area's `image`, if any. Fails if a retired node has written its
- * slot.
- */
-int retired_nodes_free_slots(struct change *c, struct rf_store *image);
+/* Frees the retired slots in `copy`, if any. Fails if a retired node has written its slot. */
+int retired_nodes_free_slots(struct change *c, struct rf_area_copy *copy);
 
 /* Builds the superblock and the volume list of the new area from the options. */
 int change_apply_request(struct change *c);

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Performs the disk writes of `ringfence change`. Writes the new quorum area, which is first
- * built in memory. Marks the old area as moved, freezes it to block further claims, and erases
- * it.
+ * Performs the disk writes of `ringfence change`. Writes the new quorum area in chunks. Marks
+ * the old area as moved, freezes it to block further claims, and erases it.
  */
 #include "daemon/lib/format/signature.h"
 #include "change.h"
@@ -12,72 +11,113 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct area_image {
-	struct rf_store store;
-	uint8_t *bytes;
+/* A run of whole records of the new area, which all disks receive before the next run. */
+struct area_chunk {
+	uint64_t first; /* The number of the first record. */
+	uint64_t at;    /* The offset from the start of the area. */
+	size_t bytes;
+	uint8_t *data, *readback;
 };
 
-static bool write_to_area_image(struct rf_store *s, uint32_t disk, uint64_t at, const void *buf,
-				size_t bytes)
+/* Replaces `chunk` with the records that precede it. The superblocks stay blank. */
+static void encode_previous_chunk(struct change *c, struct rf_area_copy *copy,
+				  struct area_chunk *chunk)
 {
-	if (!disk)
-		memcpy(((struct area_image *)s)->bytes + at, buf, bytes);
-	return true;
+	const struct rf_super *s = &c->plan.super;
+	const uint64_t end = chunk->at, end_record = chunk->first;
+
+	while (chunk->first &&
+	       end - record_at(s, chunk->first - 1).offset_bytes <= DISK_READ_MAX)
+		chunk->first--;
+	chunk->at = record_at(s, chunk->first).offset_bytes;
+	chunk->bytes = (size_t)(end - chunk->at);
+	memset(chunk->data, 0, chunk->bytes);
+	for (uint64_t n = end_record; n-- > chunk->first;) {
+		const struct record r = record_at(s, n);
+		uint8_t *raw = chunk->data + (r.offset_bytes - chunk->at);
+
+		if (r.kind == RF_KIND_VOLUME)
+			rf_volume_encode(raw, &s->id, r.volume, &c->new_volumes[r.volume]);
+		else
+			rf_area_copy_encode(copy, &r, raw);
+	}
 }
 
-static int write_and_verify_chunk(struct change *c, const struct disk *d, const void *from,
-				  size_t bytes, uint64_t at)
+static struct rf_super make_new_superblock(const struct change *c, unsigned i)
 {
-	int rc = change_record_renew(c);
-	void *readback;
-
-	if (rc)
-		return rc;
-	readback = disk_alloc_buffer(bytes);
-	rc = disk_write(d, from, bytes, at);
-	rc = rc ? rc : disk_read(d, readback, bytes, at);
-	if (rc)
-		rc = disk_fail_io(d, rc, "Failed to write the new quorum area at byte %" PRIu64,
-				  at);
-	else if (memcmp(readback, from, bytes))
-		rc = fail(RF_EXIT_IO,
-			  "%s: The data read back from byte %" PRIu64
-			  " differs from the data written. Check whether another host is "
-			  "writing to this device.",
-			  d->path, at);
-	free(readback);
-	return rc;
-}
-
-/*
- * Writes the new area to one disk from back to front, so that the primary superblock is written
- * last.
- */
-static int write_new_area_disk(struct change *c, unsigned i, uint8_t *image)
-{
-	struct disk *d = &c->plan.disk[i];
 	struct rf_super s = c->plan.super;
-	int rc = disk_reopen_writable(d, false);
 
 	s.disk_index = (uint8_t)i;
 	s.place = c->place[i];
 	s.area_offset_bytes = c->plan.offset_bytes[i];
-	memcpy(s.device_id, d->device_id, sizeof(s.device_id));
-	rf_super_encode(image, &s, 0);
-	if (!s.area_offset_bytes)
-		rf_guard_add(image);
-	rf_super_encode(image + rf_geo_backup_super(&s), &s, 1);
-	for (uint64_t end = change_area_bytes(&s); end && !rc;) {
-		size_t bytes = end < DISK_READ_MAX ? (size_t)end : DISK_READ_MAX;
+	memcpy(s.device_id, c->plan.disk[i].device_id, sizeof(s.device_id));
+	return s;
+}
 
-		end -= bytes;
-		rc = write_and_verify_chunk(c, d, image + end, bytes,
-					    s.area_offset_bytes + end);
-	}
-	if (!rc &&
+static void encode_chunk_superblocks(struct area_chunk *chunk, const struct rf_super *s)
+{
+	const uint64_t backup = rf_geo_backup_super(s);
+
+	if (backup < chunk->at + chunk->bytes)
+		rf_super_encode(chunk->data + (backup - chunk->at), s, 1);
+	if (chunk->at)
+		return;
+	memset(chunk->data, 0, s->id.stride_bytes);
+	rf_super_encode(chunk->data, s, 0);
+	if (!s->area_offset_bytes)
+		rf_guard_add(chunk->data);
+}
+
+/* Writes a chunk to one disk and reads it back. The last chunk adds the disk to the new area.
+ */
+static int write_chunk_to_disk(struct change *c, unsigned i, struct area_chunk *chunk)
+{
+	const struct disk *d = &c->plan.disk[i];
+	const struct rf_super s = make_new_superblock(c, i);
+	const uint64_t at = s.area_offset_bytes + chunk->at;
+	int rc = change_record_renew(c);
+
+	if (rc)
+		return rc;
+	encode_chunk_superblocks(chunk, &s);
+	rc = disk_write(d, chunk->data, chunk->bytes, at);
+	rc = rc ? rc : disk_read(d, chunk->readback, chunk->bytes, at);
+	if (rc)
+		return disk_fail_io(d, rc,
+				    "Failed to write the new quorum area at byte %" PRIu64, at);
+	if (memcmp(chunk->readback, chunk->data, chunk->bytes))
+		return fail(RF_EXIT_IO,
+			    "%s: The data read back from byte %" PRIu64
+			    " differs from the data written. Check whether another host is "
+			    "writing to this device.",
+			    d->path, at);
+	if (!chunk->at &&
 	    !rf_area_add_device(&c->redirect.new_area, d->fd, d->path, &s, s.area_offset_bytes))
 		return fail(RF_EXIT_AGAIN,
 			    "%s: Failed to add the disk to the new quorum area: %m", d->path);
+	return 0;
+}
+
+/* Writes the new area from back to front, so that the primary superblocks are written last. */
+static int write_area_chunks(struct change *c, struct rf_area_copy *copy)
+{
+	struct area_chunk chunk = {.first = record_count(&c->plan.super),
+				   .at = change_area_bytes(&c->plan.super),
+				   .data = disk_alloc_buffer(DISK_READ_MAX),
+				   .readback = disk_alloc_buffer(DISK_READ_MAX)};
+	int rc = 0;
+
+	static_assert(2 * RF_STRIDE_MAX + RF_BLOB_USER_MAX <= DISK_READ_MAX,
+		      "a chunk must hold the largest state record");
+	for (unsigned i = 0; i < c->plan.disks && !rc; i++)
+		rc = disk_reopen_writable(&c->plan.disk[i], false);
+	while (chunk.first && !rc) {
+		encode_previous_chunk(c, copy, &chunk);
+		for (unsigned i = 0; i < c->plan.disks && !rc; i++)
+			rc = write_chunk_to_disk(c, i, &chunk);
+	}
+	free(chunk.data);
+	free(chunk.readback);
 	return rc;
 }
 
@@ -102,18 +142,14 @@ static int check_new_disks_distinct(const struct rf_area *to)
 
 int new_area_write(struct change *c)
 {
-	struct area_image image = {{c->plan.super, NULL, write_to_area_image},
-				   disk_alloc_buffer(change_area_bytes(&c->plan.super))};
-	const char *why = rf_migrate_copy_area(&c->redirect.old_area.store, &image.store);
+	struct rf_area_copy *copy = check_alloc(malloc(sizeof(*copy)));
+	const char *why = rf_area_copy_read(copy, &c->redirect.old_area.store, &c->plan.super);
 	int rc = why ? fail(RF_EXIT_BAD_DATA, "Failed to copy the quorum area: %s.", why)
-		     : retired_nodes_free_slots(c, &image.store);
+		     : retired_nodes_free_slots(c, copy);
 
-	for (uint32_t v = 0; v < c->plan.super.volumes; v++)
-		rf_store_put(&image.store, 1, (struct rf_record_id){RF_KIND_VOLUME, v, 0, 0},
-			     &c->new_volumes[v]);
-	for (unsigned i = 0; i < c->plan.disks && !rc; i++)
-		rc = write_new_area_disk(c, i, image.bytes);
-	free(image.bytes);
+	rc = rc ? rc : write_area_chunks(c, copy);
+	rf_area_copy_free(copy);
+	free(copy);
 	return rc ? rc : check_new_disks_distinct(&c->redirect.new_area);
 }
 

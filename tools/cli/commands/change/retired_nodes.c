@@ -109,7 +109,7 @@ int retired_nodes_plan(struct change *c)
 	return c->request->retire ? plan_requested_retirement(c, c->request->retire) : 0;
 }
 
-int retired_nodes_free_slots(struct change *c, struct rf_store *image)
+int retired_nodes_free_slots(struct change *c, struct rf_area_copy *copy)
 {
 	union rf_decoded_record t;
 
@@ -126,14 +126,12 @@ int retired_nodes_free_slots(struct change *c, struct rf_store *image)
 		/*
 		 * The counters must not decrease, because that would look like a disk rollback.
 		 */
-		t.slot = (struct rf_slot){.seq = t.slot.seq,
-					  .generation = t.slot.generation,
-					  .fenced = t.slot.fenced,
-					  .state = RF_SLOT_FREE,
-					  .change = RF_CHANGE_COPIED};
-		if (image && n <= image->super.id.nodes)
-			rf_store_put(image, 1, (struct rf_record_id){RF_KIND_SLOT, 0, n, 0},
-				     &t);
+		if (copy)
+			copy->slot[n] = (struct rf_slot){.seq = t.slot.seq,
+							 .generation = t.slot.generation,
+							 .fenced = t.slot.fenced,
+							 .state = RF_SLOT_FREE,
+							 .change = RF_CHANGE_COPIED};
 	}
 	return 0;
 }
