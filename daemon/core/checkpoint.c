@@ -148,7 +148,7 @@ static struct rf_slot make_next_slot(const struct rf_core_checkpoint *checkpoint
 	rf_assert(checkpoint->resumable && s.state == RF_SLOT_JOINED);
 	s.seq++;
 	s.unix_ns = unix_ns;
-	s.want_round = 0;
+	s.want_round = s.heard_age = 0;
 	memset(s.grants, 0, sizeof(s.grants));
 	return s;
 }

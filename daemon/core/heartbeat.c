@@ -177,6 +177,7 @@ static void encode_slot(struct rf_core *c)
 	s->read_us = c->io.read_us;
 	s->worst_us = c->io.worst_us;
 	rf_peers_fill_heard(c, s->hears);
+	s->heard_age = rf_peers_heard_age(c);
 	fill_gates(c, s);
 	fill_grants(c, s);
 	fill_prevote(c, s);

@@ -92,6 +92,19 @@ void rf_peers_fill_heard(struct rf_core *c, uint8_t *hears)
 		rf_bit_set(hears, j - 1, j == c->me || rf_peer_is_heard(c, j));
 }
 
+/* A restart of either daemon renews heard_ns, so use the arrival of the last real heartbeat. */
+uint8_t rf_peers_heard_age(const struct rf_core *c)
+{
+	uint64_t oldest_ns = c->now, steps;
+
+	rf_each_other (c, j)
+		if (rf_peer_is_heard(c, j))
+			oldest_ns = rf_min_u64(oldest_ns, c->peer[j].clock_at_ns);
+	rf_assert(oldest_ns <= c->now);
+	steps = (c->now - oldest_ns) / (c->hb_ns / RF_HEARD_AGE_STEPS) + 1;
+	return oldest_ns && steps <= UINT8_MAX ? (uint8_t)steps : 0;
+}
+
 /*
  * Return true if the peer's daemon is known to have exited. A helper process on the peer's host
  * reports the exit, by datagram or on the quorum disks. A newer heartbeat from the peer cancels

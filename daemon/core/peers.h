@@ -125,6 +125,8 @@ bool rf_peer_is_restarting(const struct rf_core *c, const struct peer *p);
  * Fill in the bitmap of the nodes from which this node receives heartbeats, including itself.
  */
 void rf_peers_fill_heard(struct rf_core *c, uint8_t *hears);
+/* Return the value of `heard_age` for this node's slot. */
+uint8_t rf_peers_heard_age(const struct rf_core *c);
 uint32_t rf_peers_rank(const struct rf_core *c, const struct volume *v);
 
 #endif

@@ -312,9 +312,16 @@ struct rf_disk_slot {
 	__le64 asked; /* First 8 bytes of the UUID of a proposed new quorum area. */
 	__u8 answer;  /* The node's answer to the proposed area (enum rf_consent). */
 	__u8 change;  /* The node's migration state (RF_CHANGE_* flags). */
-	__u8 reserved[2];
+	/*
+	 * Every node in `hears` was last heard less than this long before the write, in units
+	 * of 1/RF_HEARD_AGE_STEPS of the heartbeat interval. 0 = unknown or too long.
+	 */
+	__u8 heard_age;
+	__u8 reserved[1];
 	__le32 crc;
 } __attribute__((packed));
+
+#define RF_HEARD_AGE_STEPS 128u
 
 #define RF_CHANGE_ABLE 0x1u /* The node's daemon supports migration to a new area. */
 /*

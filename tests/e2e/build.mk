@@ -139,6 +139,7 @@ E2E_TESTS := \
 	tests/e2e/command-timeouts.sh \
 	tests/e2e/tune.sh \
 	tests/e2e/doctor.sh \
+	tests/e2e/doctor-network.sh \
 	tests/e2e/remove.sh \
 	tests/e2e/init.sh \
 	tests/e2e/join-host.sh \

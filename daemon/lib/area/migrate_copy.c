@@ -20,7 +20,7 @@ void rf_migrate_convert_slot(struct rf_slot *slot, const struct rf_super *to)
 	memset(slot->grants, 0, sizeof(slot->grants));
 	slot->health &= ~(RF_HEALTH_RESTARTING | RF_HEALTH_DAMAGED);
 	slot->want_round = slot->restart_ms = 0;
-	slot->damaged = 0;
+	slot->damaged = slot->heard_age = 0;
 	slot->asked = 0;
 	slot->answer = RF_CONSENT_NONE;
 	/* A peer that reads only this copy must continue to send its status reports. */

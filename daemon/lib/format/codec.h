@@ -97,7 +97,7 @@ struct rf_slot {
 	uint16_t held_s;
 	uint32_t restart_ms;
 	uint64_t asked;
-	uint8_t answer, change;
+	uint8_t answer, change, heard_age;
 };
 
 struct rf_maintenance {

@@ -122,6 +122,7 @@ static const struct rf_field slot_fields[] = {
 	L(asked, HEX),
 	L(answer, UINT),
 	L(change, HEX),
+	L(heard_age, UINT),
 	N(rf_disk_slot, reserved, "reserved", RESERVED),
 	{0},
 };

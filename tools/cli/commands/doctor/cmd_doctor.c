@@ -10,6 +10,7 @@
 
 #include "doctor.h"
 #include "daemon/lib/status/fault_table.h"
+#include "daemon/lib/sys/clock.h"
 #include "failover.h"
 #include "ringfence/key.h"
 #include "tools/cli/output.h"
@@ -253,6 +254,7 @@ static int run_doctor_checks(int argc, char **argv)
 {
 	(void)argc;
 	(void)argv;
+	doctor.start_ns = rf_boot_ns();
 	worker_set_activity("nbdkit", "checking the NBD server");
 	doctor_check_nbd_server();
 	worker_set_activity(config_path, "reading the configuration file");

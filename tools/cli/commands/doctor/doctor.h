@@ -14,6 +14,7 @@
 #include "tools/cli/lib/disk/disk.h"
 
 struct doctor {
+	uint64_t start_ns; /* The CLOCK_BOOTTIME time at which the checks began. */
 	struct rf_config config;
 	struct control_status status;
 	bool has_status; /* Is true if the daemon has answered and `status` is valid. */

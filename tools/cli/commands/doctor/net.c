@@ -3,14 +3,20 @@
  * Implements the `ringfence doctor` checks of the network, without sending any packets. Each
  * running node writes to the quorum disks a list of the nodes whose network heartbeats it
  * receives. Comparing these lists shows whether a connection works in each direction.
+ *
+ * A node stays on a list for the suspect timeout after its last heartbeat. The test waits that
+ * long, unless every node reports that it has heard its whole list since the checks began.
  */
 #include <net/if.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "doctor.h"
 #include "daemon/lib/config/address.h"
 #include "daemon/lib/config/net_check.h"
+#include "daemon/lib/format/timing.h"
+#include "daemon/lib/sys/clock.h"
 #include "tools/cli/lib/fence/mailbox.h"
 #include "tools/common/tool.h"
 
@@ -74,10 +80,21 @@ static void check_interfaces(const struct doctor *d)
 }
 
 #define READ_TRIES 3u
+#define POLL_MS 10u
+
+struct node_sample {
+	bool is_known; /* True if `first` could be read. */
+	/* True if `last` shows that all nodes in its list were heard during the checks. */
+	bool is_fresh;
+	struct rf_slot first, last;
+	uint64_t read_ns; /* The time just before `last` was read. */
+};
 
 struct connectivity_sample {
-	struct rf_slot own_slot, first[RF_NODES_MAX + 1];
-	bool known[RF_NODES_MAX + 1];
+	const struct disk_set *set; /* NULL = the area is not tested. */
+	/* By this time, every running node has reported the heartbeats that it misses. */
+	uint64_t until_ns;
+	struct node_sample node[RF_NODES_MAX + 1];
 };
 
 static bool has_heartbeat_advanced(const struct rf_slot *before, const struct rf_slot *now)
@@ -170,38 +187,110 @@ static bool read_slot_with_retry(const struct disk_set *set, uint32_t node, stru
 	return false;
 }
 
-static void check_peers_connectivity(struct doctor *d, const struct disk_set *set,
-				     struct connectivity_sample *h)
+static void begin_sample(struct connectivity_sample *h, const struct disk_set *set)
 {
-	const struct rf_super *s = &set->area.super;
-	uint32_t self = d->config.node, alive_count = 0;
+	const struct rf_timing *t = &set->area.super.timing;
+
+	h->set = set;
+	for (uint32_t j = 1; j <= set->area.super.id.nodes; j++) {
+		struct node_sample *n = &h->node[j];
+
+		n->read_ns = rf_boot_ns();
+		n->is_known = read_slot_with_retry(set, j, &n->first);
+		n->last = n->first;
+	}
+	h->until_ns = rf_boot_ns() + (t->suspect_ms + 2ull * t->heartbeat_ms) * RF_MS_NS;
+}
+
+/*
+ * Reads a slot again. A new record was not on the disks at the preceding read, so it was built
+ * at most one write latency before that read. The comparison needs no clock of the other host.
+ */
+static void update_node_sample(struct connectivity_sample *h, uint32_t j, uint64_t start_ns)
+{
+	const uint64_t step_ns =
+		h->set->area.super.timing.heartbeat_ms * RF_MS_NS / RF_HEARD_AGE_STEPS;
+	const uint64_t now_ns = rf_boot_ns();
+	struct node_sample *n = &h->node[j];
 	struct rf_slot now;
 
-	for (uint32_t j = 1; j <= s->id.nodes; j++)
-		h->known[j] = read_slot_with_retry(set, j, &h->first[j]);
-	/*
-	 * Give every running node enough time to notice that network heartbeats are missing,
-	 * and to write that information to the quorum disks.
-	 */
-	tool_sleep_ms(s->timing.suspect_ms + 2 * s->timing.heartbeat_ms);
-	if (!h->known[self] || !read_slot_with_retry(set, self, &h->own_slot) ||
-	    !has_heartbeat_advanced(&h->first[self], &h->own_slot)) {
+	if (!mailbox_read_slot(h->set, j, &now))
+		return;
+	if (has_heartbeat_advanced(&n->last, &now))
+		n->is_fresh = now.heard_age && n->read_ns >= start_ns + now.write_us * 1000ull +
+								     now.heard_age * step_ns;
+	n->last = now;
+	n->read_ns = now_ns;
+}
+
+static bool was_joined(const struct node_sample *n)
+{
+	return n->is_known && n->first.state == RF_SLOT_JOINED;
+}
+
+/* Returns true if a longer wait could not reveal a fault that existed at the start. */
+static bool poll_sample(const struct doctor *d, struct connectivity_sample *h)
+{
+	const uint32_t self = d->config.node, nodes = h->set->area.super.id.nodes;
+	const struct node_sample *own = &h->node[self];
+	/* A node that is alone gives the others time to start. */
+	bool has_peer = nodes == 1, is_proven = true;
+
+	if (!was_joined(own) || rf_boot_ns() >= h->until_ns)
+		return true;
+	for (uint32_t j = 1; j <= nodes; j++)
+		if (was_joined(&h->node[j]) && !h->node[j].is_fresh)
+			update_node_sample(h, j, d->start_ns);
+	for (uint32_t j = 1; j <= nodes; j++) {
+		const struct node_sample *n = &h->node[j];
+
+		if (!was_joined(n))
+			continue;
+		has_peer |= j != self;
+		is_proven &= n->is_fresh && rf_bit_get(n->last.hears, self - 1) &&
+			     rf_bit_get(own->last.hears, j - 1);
+	}
+	return has_peer && is_proven;
+}
+
+static void await_samples(const struct doctor *d, struct connectivity_sample *samples)
+{
+	for (;;) {
+		bool is_complete = true;
+
+		for (uint32_t a = 0; a < d->config.areas; a++)
+			is_complete &= !samples[a].set || poll_sample(d, &samples[a]);
+		if (is_complete)
+			return;
+		tool_sleep_ms(POLL_MS);
+	}
+}
+
+static void check_peers_connectivity(struct doctor *d, const struct connectivity_sample *h)
+{
+	const uint32_t self = d->config.node;
+	const struct node_sample *own = &h->node[self];
+	uint32_t alive_count = 0;
+	struct rf_slot own_slot, now;
+
+	if (!own->is_known || !read_slot_with_retry(h->set, self, &own_slot) ||
+	    !has_heartbeat_advanced(&own->first, &own_slot)) {
 		doctor_report(DOCTOR_SKIP, "multicast", NULL, NULL,
 			      "The network test was skipped, because this node writes no "
 			      "heartbeats to the quorum disks. Start ringfenced and run "
 			      "`ringfence doctor` again.");
 		return;
 	}
-	for (uint32_t j = 1; j <= s->id.nodes; j++)
-		if (j != self && h->known[j] && read_slot_with_retry(set, j, &now) &&
-		    has_heartbeat_advanced(&h->first[j], &now)) {
+	for (uint32_t j = 1; j <= h->set->area.super.id.nodes; j++)
+		if (j != self && h->node[j].is_known && read_slot_with_retry(h->set, j, &now) &&
+		    has_heartbeat_advanced(&h->node[j].first, &now)) {
 			alive_count++;
-			if (has_joined_since(&h->first[self], &h->own_slot))
+			if (has_joined_since(&own->first, &own_slot))
 				report_late_join(self, j);
-			else if (has_joined_since(&h->first[j], &now))
+			else if (has_joined_since(&h->node[j].first, &now))
 				report_late_join(j, j);
 			else
-				check_peer_connectivity(d, j, &h->own_slot, &now);
+				check_peer_connectivity(d, j, &own_slot, &now);
 		}
 	if (!alive_count)
 		doctor_report(
@@ -211,15 +300,17 @@ static void check_peers_connectivity(struct doctor *d, const struct disk_set *se
 
 void doctor_check_network(struct doctor *d)
 {
-	/*
-	 * This copy of every node's heartbeat record is static because it is too large for the
-	 * stack.
-	 */
-	static struct connectivity_sample h;
+	struct connectivity_sample *samples =
+		check_alloc(calloc(RF_AREAS_MAX, sizeof(*samples)));
 
 	check_interfaces(d);
 	for (uint32_t a = 0; a < d->config.areas; a++)
 		if (d->area[a].is_usable &&
 		    d->config.node <= d->area[a].set.area.super.id.nodes)
-			check_peers_connectivity(d, &d->area[a].set, &h);
+			begin_sample(&samples[a], &d->area[a].set);
+	await_samples(d, samples);
+	for (uint32_t a = 0; a < d->config.areas; a++)
+		if (samples[a].set)
+			check_peers_connectivity(d, &samples[a]);
+	free(samples);
 }
