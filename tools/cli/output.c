@@ -18,6 +18,7 @@
 #include "tools/common/tool.h"
 
 #define VALUE_BYTES 512
+#define LIST_DEPTH 2 /* The rows of a list are inside the list and its document. */
 #define PRETTY_FLAGS (JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_SPACED)
 
 /* The processes that a command forks share this state. It is NULL until out_begin(). */
@@ -25,6 +26,13 @@ static struct {
 	bool has_changed, is_printed;
 } *report;
 static struct json_object *pending_doc;
+
+/* The position in a document that is printed in parts. */
+static struct {
+	int depth;      /* The number of open objects and lists. */
+	bool has_items; /* The innermost of them is not empty. */
+	bool is_nested; /* The document is a row of the parent process's list. */
+} stream;
 
 struct json_object *out_doc(void)
 {
@@ -71,7 +79,7 @@ void out_int(struct json_object *o, const char *key, int64_t value)
 
 static void format_string_key(char *out, size_t bytes, const char *key)
 {
-	snprintf(out, bytes, "%s_str", key);
+	strcpy(mempcpy(out, key, strnlen(key, bytes - sizeof("_str"))), "_str");
 }
 
 void out_u64(struct json_object *o, const char *key, uint64_t value)
@@ -193,10 +201,121 @@ bool json_row_flag(struct json_object *row, const char *key)
 	return json_object_get_boolean(json_object_object_get(row, key));
 }
 
-static void print_json_document(struct json_object *doc, int flags)
+static void print_line_break(void)
 {
-	puts(json_object_to_json_string_ext(doc, flags | JSON_C_TO_STRING_NOSLASHESCAPE));
-	json_object_put(doc);
+	/* The deepest position is in a list of a nested document. */
+	static const char text[1 + 2 * 2 * LIST_DEPTH + 1] = "\n        ";
+
+	fwrite_unlocked(text, 1, 1 + 2 * (size_t)stream.depth, stdout);
+}
+
+static void begin_item(void)
+{
+	if (stream.has_items)
+		putchar_unlocked(',');
+	if (stream.depth)
+		print_line_break();
+	stream.has_items = true;
+}
+
+static void open_container(char bracket)
+{
+	putchar_unlocked(bracket);
+	stream.depth++;
+	stream.has_items = false;
+}
+
+static void close_container(char bracket)
+{
+	stream.depth--;
+	print_line_break();
+	putchar_unlocked(bracket);
+	stream.has_items = true;
+}
+
+/* Prints a value at the current depth. JSON has no raw line break inside a string. */
+static void print_value(struct json_object *value, int flags)
+{
+	const char *end, *text = json_object_to_json_string_ext(
+				 value, flags | JSON_C_TO_STRING_NOSLASHESCAPE);
+
+	for (check_alloc((void *)text); (end = strchr(text, '\n')); text = end + 1) {
+		fwrite_unlocked(text, 1, (size_t)(end - text), stdout);
+		print_line_break();
+	}
+	fputs_unlocked(text, stdout);
+}
+
+/* Prints the members of `o` in the open object, and frees `o`. Keys need no escapes. */
+static void print_members(struct json_object *o)
+{
+	struct json_object_iter member;
+
+	json_object_object_foreachC(o, member)
+	{
+		begin_item();
+		printf("\"%s\": ", member.key);
+		print_value(member.val, PRETTY_FLAGS);
+	}
+	json_object_put(o);
+}
+
+static void begin_document(struct json_object *doc)
+{
+	begin_item();
+	open_container('{');
+	print_members(doc);
+}
+
+static void end_document(void)
+{
+	if (stream.is_nested)
+		return;
+	close_container('}');
+	putchar('\n');
+	stream.has_items = false;
+}
+
+static void print_document(struct json_object *doc)
+{
+	begin_document(doc);
+	end_document();
+}
+
+void out_list_begin(struct json_object *doc, const char *key)
+{
+	begin_document(doc);
+	begin_item();
+	printf("\"%s\": ", key);
+	open_container('[');
+}
+
+void out_list_add(struct json_object *row)
+{
+	begin_item();
+	print_value(row, PRETTY_FLAGS);
+	json_object_put(row);
+}
+
+void out_list_end(void)
+{
+	close_container(']');
+	end_document();
+}
+
+void out_nest_begin(bool is_first_row)
+{
+	stream.is_nested = true;
+	stream.has_items = !is_first_row;
+}
+
+void out_nest_end(struct json_object *more)
+{
+	/* A command that has failed may have printed no document. */
+	if (stream.depth == LIST_DEPTH)
+		begin_document(out_doc());
+	print_members(more);
+	close_container('}');
 }
 
 void out_begin(void)
@@ -244,7 +363,7 @@ void out_finish(void)
 	pending_doc = pending_doc ?: out_doc();
 	out_bool(pending_doc, "changed", report->has_changed);
 	out_bool(pending_doc, "dry_run", tool.is_dry_run);
-	print_json_document(pending_doc, PRETTY_FLAGS);
+	print_document(pending_doc);
 	fflush(stdout);
 }
 
@@ -253,12 +372,14 @@ void out_print(struct json_object *doc)
 	if (report && tool.json)
 		pending_doc = doc;
 	else
-		print_json_document(doc, PRETTY_FLAGS);
+		print_document(doc);
 }
 
 void out_line(struct json_object *doc)
 {
-	print_json_document(doc, JSON_C_TO_STRING_PLAIN);
+	print_value(doc, JSON_C_TO_STRING_PLAIN);
+	putchar('\n');
+	json_object_put(doc);
 }
 
 void out_end(struct json_object *doc)
@@ -365,17 +486,20 @@ static void fill_table_line(struct libscols_line *line, struct json_object *row,
 		scols_line_set_data(line, i, format_cell(row, &cols[i], buf));
 }
 
-void out_table(struct json_object *array, const struct out_col *cols, size_t n)
+void out_table_from(struct json_object *(*build_row)(const void *data, size_t i),
+		    const void *data, size_t rows, const struct out_col *cols, size_t n)
 {
 	struct libscols_table *t = check_alloc(scols_new_table());
-	size_t i, rows = json_object_array_length(array);
+	size_t i;
 
 	for (i = 0; i < n; i++)
 		scols_table_new_column(t, cols[i].title, 0, cols[i].right ? SCOLS_FL_RIGHT : 0);
 	for (i = 0; i < rows; i++) {
 		struct libscols_line *line = check_alloc(scols_table_new_line(t, NULL));
+		struct json_object *row = build_row(data, i);
 
-		fill_table_line(line, json_object_array_get_idx(array, i), cols, n);
+		fill_table_line(line, row, cols, n);
+		json_object_put(row);
 	}
 	/*
 	 * libsmartcols escapes the characters that the locale cannot print. All other code
@@ -386,6 +510,16 @@ void out_table(struct json_object *array, const struct out_col *cols, size_t n)
 		scols_print_table(t);
 	setlocale(LC_CTYPE, "C");
 	scols_unref_table(t);
+}
+
+static struct json_object *get_array_row(const void *array, size_t i)
+{
+	return json_object_get(json_object_array_get_idx(array, i));
+}
+
+void out_table(struct json_object *array, const struct out_col *cols, size_t n)
+{
+	out_table_from(get_array_row, array, json_object_array_length(array), cols, n);
 }
 
 void out_pairs(struct json_object *o, const struct out_col *cols, size_t n)

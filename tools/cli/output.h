@@ -99,10 +99,28 @@ void out_line(struct json_object *doc);
 /* Frees a document, after printing it if --json was given. */
 void out_end(struct json_object *doc);
 /*
+ * These functions print a document with a long list row by row, and free their arguments.
+ * out_list_begin() prints `doc`, and opens the list `key` as its last member. out_list_end()
+ * ends the document, whose text is the same as that of out_print().
+ */
+void out_list_begin(struct json_object *doc, const char *key);
+void out_list_add(struct json_object *row);
+void out_list_end(void);
+/*
+ * Call these functions in a child process whose document is a row of the parent's open list.
+ * out_nest_end() adds the members of `more` to that row, and frees `more`.
+ */
+void out_nest_begin(bool is_first_row);
+void out_nest_end(struct json_object *more);
+/*
  * These functions print text. out_table() prints an array of objects as a table, and
  * out_pairs() prints one object with a title and a value on each line.
  */
 void out_table(struct json_object *array, const struct out_col *cols, size_t n);
+/* Works like out_table() for long tables. It calls build_row() for each row, and frees the
+ * result. */
+void out_table_from(struct json_object *(*build_row)(const void *data, size_t i),
+		    const void *data, size_t rows, const struct out_col *cols, size_t n);
 void out_pairs(struct json_object *o, const struct out_col *cols, size_t n);
 /* Returns a JSON value as text. The result may point into `buf`. */
 const char *out_value(struct json_object *v, enum out_style style, char *buf, size_t bytes);

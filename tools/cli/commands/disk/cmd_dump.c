@@ -65,7 +65,7 @@ static int run_dump(int argc, char **argv)
 			    "--record %s: Invalid record type. Use superblock, slots, mailbox, "
 			    "claims, state, history, locks or all.",
 			    record_filter);
-	return each_area_run(dump_area, argc, argv, 0);
+	return each_area_run(dump_area, argc, argv, EACH_AREA_LARGE);
 }
 
 const struct command_handler cmd_dump = {.opts = opts, .run = run_dump};

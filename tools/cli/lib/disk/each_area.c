@@ -19,6 +19,8 @@ struct area_run {
 	uint32_t area;
 	pid_t pid;
 	int output; /* An in-memory file with the child's standard output, or RF_INHERIT. */
+	unsigned
+		row; /* The position of the area in the parent's open list, from 1; 0 = none. */
 };
 
 static bool is_area_child;
@@ -90,6 +92,18 @@ int each_area_require_one(int argc, const char *option)
 		disk_config()->volume[0].name);
 }
 
+static struct json_object *add_area_keys(struct json_object *row, uint32_t area, int rc)
+{
+	const struct rf_config *c = disk_config();
+	struct json_object *names = out_array(row, "area_volumes");
+
+	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++)
+		if (v->area == area)
+			json_object_array_add(names, json_object_new_string(v->name));
+	out_int(row, "exit_status", rc);
+	return row;
+}
+
 static void start_area_run(struct area_run *r, int (*run)(int argc, char **argv), bool captures)
 {
 	int rc;
@@ -105,7 +119,11 @@ static void start_area_run(struct area_run *r, int (*run)(int argc, char **argv)
 	is_area_child = true;
 	disk_volume = find_first_volume(disk_config(), r->area);
 	out_begin_in_child();
+	if (r->row)
+		out_nest_begin(r->row == 1);
 	rc = run(0, (char *[]){NULL});
+	if (r->row)
+		out_nest_end(add_area_keys(json_object_new_object(), r->area, rc));
 	out_finish();
 	if ((fflush(stdout) || ferror(stdout)) && !rc)
 		rc = fail(RF_EXIT_IO, "Failed to write to standard output: %m");
@@ -125,16 +143,6 @@ static int await_area_run(const struct area_run *r)
 	return fail(RF_EXIT_CANNOT_TELL,
 		    "The process for the area of %s was killed by signal %d.",
 		    find_first_volume(disk_config(), r->area), WTERMSIG(status));
-}
-
-static struct json_object *list_area_volumes(const struct rf_config *c, uint32_t area)
-{
-	struct json_object *names = check_alloc(json_object_new_array());
-
-	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++)
-		if (v->area == area)
-			json_object_array_add(names, json_object_new_string(v->name));
-	return names;
 }
 
 static void print_area_heading(uint32_t area, bool is_first)
@@ -166,9 +174,7 @@ static void add_area_output(const struct area_run *r, int rc, struct json_object
 	row = (tool.json ? json_object_from_fd(r->output) : NULL) ?: out_doc();
 	close(r->output);
 	out_note_change(json_row_flag(row, "changed"));
-	json_object_object_add(row, "area_volumes", list_area_volumes(disk_config(), r->area));
-	out_int(row, "exit_status", rc);
-	json_object_array_add(rows, row);
+	json_object_array_add(rows, add_area_keys(row, r->area, rc));
 }
 
 static int report_each_area(int (*run)(int argc, char **argv), struct area_run *runs,
@@ -195,6 +201,24 @@ static int report_each_area(int (*run)(int argc, char **argv), struct area_run *
 		out_print(doc);
 	else
 		json_object_put(doc);
+	return first;
+}
+
+static int print_large_areas(int (*run)(int argc, char **argv), struct area_run *runs,
+			     unsigned count)
+{
+	int first = 0;
+
+	out_list_begin(out_doc(), "areas");
+	for (unsigned i = 0; i < count; i++) {
+		int rc;
+
+		runs[i].row = i + 1;
+		start_area_run(&runs[i], run, false);
+		rc = await_area_run(&runs[i]);
+		first = first ?: rc;
+	}
+	out_list_end();
 	return first;
 }
 
@@ -226,6 +250,8 @@ int each_area_run(int (*run)(int argc, char **argv), int argc, char **argv, unsi
 		return run(argc, argv);
 	if (flags & EACH_AREA_STREAMS)
 		return stream_each_area(run, runs, count);
+	if (flags & EACH_AREA_LARGE && tool.json)
+		return print_large_areas(run, runs, count);
 	if (!(flags & EACH_AREA_CYCLES))
 		return report_each_area(run, runs, count, flags);
 	for (unsigned i = 0; rc == EACH_AREA_NEXT; i = (i + 1) % count) {

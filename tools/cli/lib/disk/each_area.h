@@ -23,6 +23,11 @@ enum each_area_flag {
 	EACH_AREA_ONLY_VOLUMES = 16,
 	EACH_AREA_ONLY_POOLS = 32,
 	EACH_AREA_OWN_DOCUMENTS = 64, /* Each area prints a JSON document of its own. */
+	/*
+	 * The JSON of an area can be too large for memory, so each child prints its part of the
+	 * document directly. This flag suits only commands that change nothing.
+	 */
+	EACH_AREA_LARGE = 128,
 };
 #define EACH_AREA_NEXT 200
 

@@ -213,14 +213,15 @@ static void add_record_hex(struct json_object *o, const uint8_t *raw, unsigned b
 {
 	char text[2 * RF_LOCK_RECORD_BYTES + 1];
 
-	sodium_bin2hex(text, sizeof(text), raw, bytes);
-	out_text(o, "hex", options.show_hex && known ? text : NULL);
+	out_text(o, "hex",
+		 options.show_hex && known ? sodium_bin2hex(text, sizeof(text), raw, bytes)
+					   : NULL);
 }
 
-static void add_record_json(struct json_object *a, const struct disk_set *set,
-			    const struct record *r, const struct merged_record *m)
+static struct json_object *build_record_json(const struct disk_set *set, const struct record *r,
+					     const struct merged_record *m)
 {
-	struct json_object *o = out_row(a), *fields;
+	struct json_object *o = json_object_new_object(), *fields;
 	const struct rf_field *f;
 
 	out_text(o, "record", record_kind_name(r->kind));
@@ -239,7 +240,7 @@ static void add_record_json(struct json_object *a, const struct disk_set *set,
 		       m->newest >= 0 || m->verdict[m->shown] != RECORD_IO_ERROR);
 	if (m->newest < 0) {
 		out_null(o, "fields");
-		return;
+		return o;
 	}
 	fields = out_object(o, "fields");
 	for (f = get_fixed_fields(r); f->name; f++)
@@ -247,13 +248,14 @@ static void add_record_json(struct json_object *a, const struct disk_set *set,
 			field_add_json(fields, f, m->raw);
 	if (r->kind == RF_KIND_LOCKS)
 		add_lock_entries(out_array(fields, "entries"), m->raw);
+	return o;
 }
 
-static void output_record(struct json_object *a, const struct disk_set *set,
-			  const struct record *r, const struct merged_record *m)
+static void output_record(const struct disk_set *set, const struct record *r,
+			  const struct merged_record *m)
 {
-	if (a)
-		add_record_json(a, set, r, m);
+	if (tool.json)
+		out_list_add(build_record_json(set, r, m));
 	else if (options.show_hex)
 		print_record_hex(set, r, m);
 	else
@@ -271,12 +273,12 @@ static unsigned count_bad_copies(const struct disk_set *set, const struct merged
 
 static int dump_records(const struct disk_set *set, unsigned kinds)
 {
-	struct json_object *doc = tool.json ? out_doc() : NULL;
-	struct json_object *a = doc ? out_array(doc, "records") : NULL;
 	uint64_t n, bad = 0;
 	struct merged_record m;
 	struct merge_reader g;
 
+	if (tool.json)
+		out_list_begin(out_doc(), "records");
 	merge_init(&g, set);
 	for (n = 0; n < record_count(&set->area.super); n++) {
 		struct record r = record_at(&set->area.super, n);
@@ -287,11 +289,11 @@ static int dump_records(const struct disk_set *set, unsigned kinds)
 		merge_read(&g, set, &r, &m);
 		bad += count_bad_copies(set, &m);
 		if (!is_unused_record(&r, &m))
-			output_record(a, set, &r, &m);
+			output_record(set, &r, &m);
 	}
 	merge_free(&g);
-	if (doc)
-		out_print(doc);
+	if (tool.json)
+		out_list_end();
 	if (bad)
 		return fail(RF_EXIT_BAD_DATA,
 			    "%" PRIu64 " records are corrupt or unreadable. Run `ringfence "
