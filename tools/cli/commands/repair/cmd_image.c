@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/utsname.h>
 #include <time.h>
 #include <unistd.h>
@@ -45,7 +45,7 @@ static const struct opt opts[] = {
 struct disk_image {
 	const struct disk *disk;
 	char path[PATH_BYTES];
-	int fd;
+	int fd; /* The image file, or -1 for standard output. */
 	uint64_t copied_bytes, failed_bytes;
 	uint64_t failed_at[FAILED_OFFSETS_MAX];
 	unsigned failed;
@@ -72,14 +72,21 @@ static bool is_buffer_zero(const char *p, size_t n)
 	return !n || (!p[0] && !memcmp(p, p + 1, n - 1));
 }
 
+/* Returns the length of the leading blocks of `buf` that are all zero, or all not zero. */
+static size_t count_leading_bytes(const char *buf, size_t bytes, bool are_zero)
+{
+	size_t i = 0;
+
+	while (i < bytes && is_buffer_zero(buf + i, MIN(bytes - i, HOLE_BYTES)) == are_zero)
+		i += HOLE_BYTES;
+	return MIN(i, bytes);
+}
+
 static int write_sparse(struct disk_image *c, const char *buf, size_t bytes, uint64_t at)
 {
-	size_t i, n;
-
-	for (i = 0; i < bytes; i += n) {
-		n = bytes - i < HOLE_BYTES ? bytes - i : HOLE_BYTES;
-		if (is_buffer_zero(buf + i, n))
-			continue;
+	for (size_t i = 0, n; (i += count_leading_bytes(buf + i, bytes - i, true)) < bytes;
+	     i += n) {
+		n = count_leading_bytes(buf + i, bytes - i, false);
 		/* A short write does not set errno, so preset its most likely cause. */
 		errno = ENOSPC;
 		if (pwrite(c->fd, buf + i, n, (off_t)(at + i)) != (ssize_t)n)
@@ -87,6 +94,13 @@ static int write_sparse(struct disk_image *c, const char *buf, size_t bytes, uin
 		c->copied_bytes += n;
 	}
 	return 0;
+}
+
+static int write_stream(const char *buf, size_t bytes)
+{
+	return fwrite(buf, bytes, 1, stdout)
+		       ? 0
+		       : fail(RF_EXIT_IO, "Failed to write to standard output: %m");
 }
 
 static void record_unreadable_range(struct disk_image *c, uint64_t at, size_t bytes, int error)
@@ -99,65 +113,68 @@ static void record_unreadable_range(struct disk_image *c, uint64_t at, size_t by
 }
 
 /*
- * Copies a range of the quorum area to the image file and returns an exit code. After a read
- * error, retries in record-sized blocks, so that only the unreadable blocks are missing from
- * the image.
+ * Reads a range of the quorum area. After a read error, retries in record-sized blocks, so that
+ * only the unreadable blocks are zero.
  */
-static int copy_image_chunk(struct disk_image *c, char *buf, size_t bytes, uint64_t at)
+static void read_image_chunk(struct disk_image *c, char *buf, size_t bytes, uint64_t at)
 {
-	uint32_t stride = c->disk->super.id.stride_bytes;
-	int rc = disk_read(c->disk, buf, bytes, at);
-	size_t i;
+	const uint32_t stride = c->disk->super.id.stride_bytes;
 
-	if (!rc)
-		return write_sparse(c, buf, bytes, at);
-	for (i = 0, rc = 0; i < bytes && !rc; i += stride) {
-		int error = disk_read(c->disk, buf, stride, at + i);
+	if (!disk_read(c->disk, buf, bytes, at))
+		return;
+	for (size_t i = 0; i < bytes; i += stride) {
+		const int error = disk_read(c->disk, buf + i, stride, at + i);
 
-		if (error)
-			record_unreadable_range(c, at + i, stride, error);
-		else
-			rc = write_sparse(c, buf, stride, at + i);
+		if (!error)
+			continue;
+		memset(buf + i, 0, stride);
+		record_unreadable_range(c, at + i, stride, error);
 	}
-	return rc;
 }
 
+/* If the device ends inside the quorum area, the image ends at the same point. */
+static uint64_t get_image_bytes(const struct disk *d)
+{
+	const uint64_t end = d->base_bytes + d->super.area_strides * d->super.id.stride_bytes;
+
+	return end > d->size_bytes ? d->size_bytes / RF_RECORD_BYTES * RF_RECORD_BYTES : end;
+}
+
+/* A pipe has no holes, so it receives zeros for the bytes before the area. */
 static int copy_area_to_image(struct disk_image *c)
 {
-	const struct disk *d = c->disk;
-	uint64_t at = d->base_bytes;
-	uint64_t end = at + d->super.area_strides * d->super.id.stride_bytes;
+	const uint64_t base = c->disk->base_bytes, end = get_image_bytes(c->disk);
 	char *buf = disk_alloc_buffer(DISK_READ_MAX);
 	int rc = 0;
 
-	/* If the device ends inside the quorum area, the image ends at the same point. */
-	if (end > d->size_bytes)
-		end = d->size_bytes / RF_RECORD_BYTES * RF_RECORD_BYTES;
-	if (ftruncate(c->fd, (off_t)end))
-		rc = fail(RF_EXIT_IO,
-			  "%s: Failed to extend the sparse image to %" PRIu64
-			  " bytes: %m. Choose a filesystem that supports larger files.",
-			  c->path, end);
-	while (at < end && !rc) {
-		size_t n = end - at < DISK_READ_MAX ? (size_t)(end - at) : DISK_READ_MAX;
+	for (uint64_t at = 0; c->fd < 0 && at < base && !rc; at += DISK_READ_MAX)
+		rc = write_stream(buf, MIN(base - at, DISK_READ_MAX));
+	for (uint64_t at = base; at < end && !rc; at += DISK_READ_MAX) {
+		const size_t n = MIN(end - at, DISK_READ_MAX);
 
-		rc = copy_image_chunk(c, buf, n, at);
-		at += n;
+		read_image_chunk(c, buf, n, at);
+		rc = c->fd < 0 ? write_stream(buf, n) : write_sparse(c, buf, n, at);
 	}
 	free(buf);
-	if (!rc && fsync(c->fd))
-		rc = fail(RF_EXIT_IO, "%s: Failed to sync the image: %m", c->path);
 	return rc;
 }
 
 static int create_disk_image(struct disk_image *c)
 {
-	int rc;
+	const uint64_t bytes = get_image_bytes(c->disk);
+	int rc = 0;
 
 	c->fd = create_output_file(c->path);
 	if (c->fd < 0)
 		return errno == EEXIST ? RF_EXIT_UNSAFE : RF_EXIT_IO;
-	rc = copy_area_to_image(c);
+	if (ftruncate(c->fd, (off_t)bytes))
+		rc = fail(RF_EXIT_IO,
+			  "%s: Failed to extend the sparse image to %" PRIu64
+			  " bytes: %m. Choose a filesystem that supports larger files.",
+			  c->path, bytes);
+	rc = rc ?: copy_area_to_image(c);
+	if (!rc && fsync(c->fd))
+		rc = fail(RF_EXIT_IO, "%s: Failed to sync the image: %m", c->path);
 	close(c->fd);
 	return rc;
 }
@@ -320,29 +337,16 @@ static int write_image_files(const struct disk_set *set, struct disk_image *copi
 	return rc ?: print_image_result(set, copies);
 }
 
-/* Writes one image to standard output. A pipe has no holes, so it receives them as zeros. */
 static int stream_image(const struct disk_set *set)
 {
-	struct disk_image c = {.disk = set->disk, .path = "Standard output"};
-	static char buf[1 << 16];
-	ssize_t n;
+	struct disk_image c = {.disk = set->disk, .path = "Standard output", .fd = -1};
 	int rc;
 
 	if (set->count > 1 || tool.json || isatty(STDOUT_FILENO))
 		return fail(RF_EXIT_USAGE,
 			    "--to - writes one binary image. Specify one DEVICE, "
 			    "omit --json, and redirect the output.");
-	rc = output_file_make_private(STDOUT_FILENO, c.path);
-	if (rc)
-		return rc;
-	c.fd = memfd_create("image", MFD_CLOEXEC);
-	if (c.fd < 0)
-		return fail(RF_EXIT_AGAIN, "Failed to allocate memory for the image: %m");
-	rc = copy_area_to_image(&c);
-	while (!rc && (n = read(c.fd, buf, sizeof(buf))))
-		if (n < 0 || !fwrite(buf, (size_t)n, 1, stdout))
-			rc = fail(RF_EXIT_IO, "Failed to write to standard output: %m");
-	close(c.fd);
+	rc = output_file_make_private(STDOUT_FILENO, c.path) ?: copy_area_to_image(&c);
 	if (rc || !c.failed)
 		return rc;
 	return fail(RF_EXIT_IO,
