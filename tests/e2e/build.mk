@@ -5,7 +5,7 @@
 $(eval $(call rf_program,rf-writer,tests/lib/writer.c tests/lib/outlet-nbd.c,$(RF_LIB),libnbd libsodium))
 $(eval $(call rf_program,rf-check,tests/lib/write_checker.c tests/lib/write_log.c,librf-format,))
 $(eval $(call rf_program,rf-gap,tests/lib/write_gap.c,librf-format,))
-$(eval $(call rf_program,rf-seed,tests/lib/seed.c,librf-format,))
+$(eval $(call rf_program,rf-seed,tests/lib/seed.c daemon/lib/area/service_log.c,librf-format,))
 $(eval $(call rf_program,rf-mark,tests/lib/timestamp.c,,))
 $(eval $(call rf_program,rf-no-uring,tests/lib/no_uring.c,,))
 $(eval $(call rf_program,rf-crowd,tests/lib/idle_processes.c,,))

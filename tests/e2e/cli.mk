@@ -10,6 +10,8 @@ E2E_TESTS += \
 	tests/e2e/disk-format-in-use.sh \
 	tests/e2e/disk-set-live.sh \
 	tests/e2e/disk-history.sh \
+	tests/e2e/disk-history-last.sh \
+	tests/e2e/disk-large.sh \
 	tests/e2e/disk-timeline.sh \
 	tests/e2e/disk-wipe.sh \
 	tests/e2e/disk-unasked.sh \

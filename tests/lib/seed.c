@@ -6,16 +6,20 @@
  * commands. KIND is slot, epoch, ballot, history, state (the first half), volume or copy.
  * Fields that are not named keep their current values. VOLUME is 0 for a slot. INDEX is the
  * node or the entry. The KIND compat sets the compatible feature bits of both superblocks to
- * INDEX.
+ * INDEX. The KIND fill writes INDEX leaderships of every volume, as after long use. The KIND
+ * events takes arguments of the form EPOCH:UNIX-SECONDS:STATE, and stores them as the events of
+ * the service "db" in the state of node INDEX.
  */
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/area/service_log.h"
 #include "daemon/lib/format/assert.h"
-#include "daemon/lib/format/codec.h"
+#include "daemon/lib/format/state_half.h"
 
 union any {
 	struct rf_slot slot;
@@ -123,6 +127,74 @@ void rf_assert_failed(const char *what, const char *file, int line)
 	exit(1);
 }
 
+static void write_record(int fd, const char *raw, uint64_t at)
+{
+	if (pwrite(fd, raw, RF_RECORD_BYTES, (off_t)at) != RF_RECORD_BYTES)
+		exit_with_error("write");
+}
+
+/* The nodes take turns, and each leads for one minute. */
+static void fill_volume(int fd, const struct rf_super *s, uint32_t volume, uint32_t epochs)
+{
+	const uint64_t minute_ns = 60000000000;
+	struct rf_history h = {.seq = 2,
+			       .cause = RF_CAUSE_HANDOVER,
+			       .end_cause = RF_CAUSE_HANDOVER,
+			       .end_unix_ns = 1796000000000000000,
+			       .claim_us = 900};
+	char raw[RF_RECORD_BYTES];
+
+	while (h.epoch < epochs) {
+		const uint32_t index = (uint32_t)((h.epoch + 1) % s->history);
+
+		h.prev_epoch = h.epoch++;
+		h.prev_owner = h.owner;
+		h.owner = h.owner % s->id.nodes + 1;
+		h.incarnation = 1000 + h.epoch;
+		h.start_unix_ns = h.end_unix_ns + 1000000;
+		h.end_unix_ns += minute_ns;
+		snprintf(h.host, sizeof(h.host), "host%u", h.owner);
+		rf_history_encode(raw, &s->id, volume, index, &h);
+		write_record(fd, raw, rf_geo_history(s, volume, index));
+	}
+	rf_epoch_encode(raw, &s->id, volume,
+			&(struct rf_epoch){.seq = epochs,
+					   .epoch = epochs,
+					   .owner = h.owner,
+					   .incarnation = h.incarnation,
+					   .state = RF_EPOCH_RELEASED});
+	write_record(fd, raw, rf_geo_region(s, volume));
+	rf_ballot_encode(raw, &s->id, volume, h.owner,
+			 &(struct rf_ballot){.seq = epochs,
+					     .instance = epochs,
+					     .mbal = 256 + h.owner,
+					     .bal = 256 + h.owner,
+					     .value_node = h.owner,
+					     .value_incarnation = h.incarnation});
+	write_record(fd, raw, rf_geo_ballot(s, volume, h.owner));
+}
+
+/* The events must fit into the state record. */
+static void encode_events(char *raw, const struct rf_super *s, uint32_t volume, uint32_t node,
+			  char **events)
+{
+	uint8_t annex[RF_ANNEX_HEAD_BYTES];
+	struct rf_service_log log = {annex, 0, sizeof(annex)};
+	struct rf_service_event e = {.node = node, .service = "db"};
+	struct rf_state state = {.seq = 2, .version = 1};
+
+	for (; *events; events++) {
+		if (sscanf(*events, "%" SCNu64 ":%" SCNu64 ":%23s", &e.epoch, &e.unix_ns,
+			   e.state) != 3)
+			exit_with_error("wants EPOCH:UNIX-SECONDS:STATE");
+		e.unix_ns *= 1000000000;
+		rf_service_log_add(&log, &e);
+	}
+	state.epoch = e.epoch;
+	rf_state_pack(raw, RF_RECORD_BYTES, &state, "", annex, log.bytes);
+	rf_state_encode(raw, &s->id, volume, node, 0, &state);
+}
+
 int main(int argc, char **argv)
 {
 	static char record[RF_RECORD_BYTES], raw[RF_RECORD_BYTES];
@@ -141,6 +213,11 @@ int main(int argc, char **argv)
 		exit_with_error("no area at the start of this image");
 	volume = (uint32_t)strtoul(argv[3], NULL, 10);
 	index = (uint32_t)strtoul(argv[4], NULL, 10);
+	if (!strcmp(argv[2], "fill")) {
+		for (volume = 0; volume < s.volumes; volume++)
+			fill_volume(fd, &s, volume, index);
+		return fsync(fd) != 0;
+	}
 #define ONE(kind, where, ...)                                              \
 	if (!strcmp(argv[2], #kind)) {                                     \
 		at = where;                                                \
@@ -162,16 +239,17 @@ int main(int argc, char **argv)
 		at = rf_geo_backup_super(&s);
 		s.timing.lease_ms = index;
 		rf_super_encode(raw, &s, 1);
+	} else if (!strcmp(argv[2], "events")) {
+		at = rf_geo_state(&s, volume, index, 0);
+		encode_events(raw, &s, volume, index, argv + 5);
 	} else if (!strcmp(argv[2], "compat")) {
 		s.compat = index;
 		rf_super_encode(raw, &s, 1);
-		if (pwrite(fd, raw, sizeof(raw), (off_t)rf_geo_backup_super(&s)) != sizeof(raw))
-			exit_with_error("write");
+		write_record(fd, raw, rf_geo_backup_super(&s));
 		rf_super_encode(raw, &s, 0);
 	} else {
 		exit_with_error("no such kind");
 	}
-	if (pwrite(fd, raw, sizeof(raw), (off_t)at) != sizeof(raw) || fsync(fd))
-		exit_with_error("write");
-	return 0;
+	write_record(fd, raw, at);
+	return fsync(fd) != 0;
 }

@@ -33,6 +33,7 @@ static void check_steps(struct rf_history *entry, unsigned count, const struct s
 		assert_int_equal(rf_service_log_add(&log, &e), 0);
 	}
 	history_load_events(&p, &log);
+	history_explain_events(&p);
 	for (unsigned i = 0; i < p.events || steps[i].epoch; i++) {
 		const struct history_event *e = &p.event[i];
 

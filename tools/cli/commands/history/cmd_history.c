@@ -31,7 +31,7 @@ static int run_history(int argc, char **argv)
 	if (has_last && !options.last)
 		return fail(RF_EXIT_BAD_VALUE, "--last 0: Invalid value. The minimum is 1.");
 	options.volume = disk_select_shown_volume(options.volume, argc);
-	return each_area_run(show_history_of_area, argc, argv, 0);
+	return each_area_run(show_history_of_area, argc, argv, EACH_AREA_LARGE);
 }
 
 const struct command_handler cmd_history = {.opts = opts, .run = run_history};

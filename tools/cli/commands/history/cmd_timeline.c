@@ -179,9 +179,9 @@ static void print_timelines(const struct history_set *all)
 	}
 }
 
-static void add_volume_timeline(struct json_object *a, const struct timeline *t)
+static struct json_object *build_volume_timeline(const struct timeline *t)
 {
-	struct json_object *o = out_row(a), *list;
+	struct json_object *o = json_object_new_object(), *list;
 	unsigned i;
 
 	out_text(o, "volume", t->history->name);
@@ -203,22 +203,23 @@ static void add_volume_timeline(struct json_object *a, const struct timeline *t)
 		}
 		out_bool(s, "goes_on", t->list[i].is_ongoing);
 	}
+	return o;
 }
 
 static void print_timelines_json(const struct disk_set *set, const struct history_set *all)
 {
-	struct json_object *doc = out_doc(), *a;
+	struct json_object *doc = out_doc();
 	struct timeline t;
 	unsigned i;
 
 	out_text(doc, "cluster", set->area.super.cluster_name);
-	a = out_array(doc, "volumes");
+	out_list_begin(doc, "volumes");
 	for (i = 0; i < all->count; i++) {
 		timeline_build(&t, all, &all->list[i]);
-		add_volume_timeline(a, &t);
+		out_list_add(build_volume_timeline(&t));
 		timeline_free(&t);
 	}
-	out_print(doc);
+	out_list_end();
 }
 
 static int write_svg_file(const struct disk_set *set, const struct history_set *all)
@@ -265,11 +266,20 @@ static int output_timelines(const struct disk_set *set, const struct history_set
 
 static int draw_area_timelines(int argc, char **argv)
 {
+	struct history_set all;
 	int rc = disk_use_default(&argc, &argv);
 
 	if (!rc && svg)
 		rc = each_area_name_file(&svg) ?: output_file_check(svg, argc, argv);
-	return rc ? rc : history_run(argc, argv, volume, last, output_timelines);
+	if (rc)
+		return rc;
+	rc = history_open(&all, argc, argv, volume);
+	if (!rc) {
+		history_load_all(&all, last);
+		rc = output_timelines(&all.disks, &all);
+	}
+	history_close(&all);
+	return rc;
 }
 
 static int run_timeline(int argc, char **argv)
@@ -279,7 +289,7 @@ static int run_timeline(int argc, char **argv)
 	volume = disk_select_shown_volume(volume, argc);
 	if (svg && output_file_is_stdout(svg) && each_area_require_one(argc, "--svg -"))
 		return RF_EXIT_USAGE;
-	return each_area_run(draw_area_timelines, argc, argv, 0);
+	return each_area_run(draw_area_timelines, argc, argv, EACH_AREA_LARGE);
 }
 
 const struct command_handler cmd_timeline = {.opts = opts, .run = run_timeline};

@@ -6,7 +6,6 @@
  */
 #include <errno.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "daemon/lib/status/terms.h"
@@ -452,23 +451,22 @@ static void draw_volume_section(struct svg_page *p, const struct timeline *t)
 
 int timeline_write_svg(FILE *f, const struct disk_set *set, const struct history_set *all)
 {
-	struct timeline *list = calloc(all->count, sizeof(*list));
 	struct svg_page p = {.f = f};
 	unsigned i, height = 48 + 34;
+	struct timeline t;
 
-	if (!list)
-		return -ENOMEM;
 	for (i = 0; i < all->count; i++) {
-		timeline_build(&list[i], all, &all->list[i]);
-		height += volume_section_height(&list[i]);
+		timeline_build(&t, all, &all->list[i]);
+		height += volume_section_height(&t);
+		timeline_free(&t);
 	}
 	draw_page_header(&p, set, all, height);
 	for (i = 0; i < all->count; i++) {
-		draw_volume_section(&p, &list[i]);
-		timeline_free(&list[i]);
+		timeline_build(&t, all, &all->list[i]);
+		draw_volume_section(&p, &t);
+		timeline_free(&t);
 	}
 	draw_legend(&p);
 	fputs("</svg>\n", f);
-	free(list);
 	return ferror(f) ? -EIO : 0;
 }

@@ -27,22 +27,34 @@ static int find_volume_number(const struct disk_set *set, const char *volume, ui
 	return 0;
 }
 
+/* Reads a state record, and the rest of its half unless it is unused. Returns 0 or an error. */
+static int read_state_half(const struct disk *d, const struct rf_super *s,
+			   const struct record *r, void *half)
+{
+	struct rf_state state;
+	const int rc = disk_read_record(d, r, half);
+
+	if (rc || (!record_decode(half, s, r, &state, sizeof(state)) && !state.epoch))
+		return rc;
+	return disk_read(d, half, r->capacity_bytes, d->base_bytes + r->offset_bytes);
+}
+
 bool committed_state_scan(struct rf_newest_state *newest, const struct disk_set *set,
-			  uint32_t number)
+			  uint32_t number, const uint8_t *nodes)
 {
 	const struct rf_super *s = &set->area.super;
-	size_t bytes = (size_t)rf_geo_half_bytes(s);
-	void *half = disk_alloc_buffer(bytes);
+	void *half = disk_alloc_buffer(rf_geo_half_bytes(s));
 	bool is_complete = true;
 
 	check_alloc(rf_newest_state_alloc(newest, s));
 	for (uint32_t i = 0; i < 2 * s->id.nodes; i++) {
 		uint32_t node = i / 2 + 1, which = i % 2, readable = 0;
-		uint64_t at = rf_geo_state(s, number, node, which);
+		const struct record r = record_locate(s, RF_KIND_STATE, number, node, which);
 
+		if (nodes && !rf_bit_get(nodes, node - 1))
+			continue;
 		for (const struct disk *d = set->disk; d < set->disk + set->count; d++) {
-			if (d->role != DISK_MEMBER ||
-			    disk_read(d, half, bytes, d->base_bytes + at))
+			if (d->role != DISK_MEMBER || read_state_half(d, s, &r, half))
 				continue;
 			readable |= disk_member_bit(d);
 			rf_newest_state_scan_half(newest, s, number, node, which, half);
@@ -57,7 +69,7 @@ bool committed_state_scan(struct rf_newest_state *newest, const struct disk_set 
 static int read_state_records(struct committed_state *k, const struct disk_set *set,
 			      uint32_t number)
 {
-	if (committed_state_scan(&k->newest, set, number))
+	if (committed_state_scan(&k->newest, set, number, NULL))
 		return 0;
 	return fail(RF_EXIT_IO,
 		    "%s: Failed to read the committed state from a majority of the quorum "

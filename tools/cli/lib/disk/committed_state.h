@@ -35,11 +35,11 @@ int committed_state_read(struct committed_state *state, const struct opt_list *d
 void committed_state_free(struct committed_state *state);
 /*
  * Finds the newest payload and annex of the volume with this number, without decoding them.
- * Returns false if a record was read from no majority of the disks. The caller frees
- * newest->payload.
+ * The bitmap `nodes` selects the records of some nodes, and NULL selects all. Returns false if
+ * a record was read from no majority of the disks. The caller frees newest->payload.
  */
 bool committed_state_scan(struct rf_newest_state *newest, const struct disk_set *set,
-			  uint32_t number);
+			  uint32_t number, const uint8_t *nodes);
 
 /*
  * Returns the epoch in which a change of the volume's state must be made, or 0 for any epoch.

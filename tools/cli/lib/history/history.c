@@ -7,11 +7,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "history.h"
 #include "service_events.h"
 #include "tools/cli/lib/disk/committed_state.h"
 #include "tools/common/tool.h"
+
+/*
+ * Reads a ring from the newest epoch to older ones. Epoch E has the position E modulo the size
+ * of the ring, so the positions that were read contain every entry from epoch `end - done` on.
+ */
+struct ring_reader {
+	const struct disk_set *set;
+	struct merge_reader merge;
+	uint64_t end;  /* The epoch after the first position that is read. */
+	uint32_t done; /* The number of positions that were read. */
+};
 
 static void read_history_epoch(struct history *p, struct merge_reader *g,
 			       const struct disk_set *set)
@@ -29,26 +41,80 @@ static int compare_by_epoch(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static void read_history_ring(struct history *p, struct merge_reader *g,
-			      const struct disk_set *set)
+static void read_ring_range(struct history *p, struct ring_reader *ring, uint32_t from,
+			    uint32_t count)
 {
-	uint32_t i, k = set->area.super.history;
+	const struct rf_super *s = &ring->set->area.super;
+	const uint64_t at = rf_geo_history(s, p->volume, from);
 
-	p->entry = check_alloc(calloc(k, sizeof(*p->entry)));
-	merge_set_readahead(g, rf_geo_history(&set->area.super, p->volume, 0),
-			    rf_geo_history(&set->area.super, p->volume, k - 1) +
-				    set->area.super.id.stride_bytes);
-	for (i = 0; i < k; i++) {
-		struct record r =
-			record_locate(&set->area.super, RF_KIND_HISTORY, p->volume, i, 0);
+	merge_set_readahead(&ring->merge, at, at + (uint64_t)count * s->id.stride_bytes);
+	for (uint32_t i = from; i < from + count; i++) {
+		struct record r = record_locate(s, RF_KIND_HISTORY, p->volume, i, 0);
 		struct rf_history *h = &p->entry[p->count];
 
-		if (!merge_decode(g, set, &r, NULL, h, sizeof(*h)))
+		if (!merge_decode(&ring->merge, ring->set, &r, NULL, h, sizeof(*h)))
 			p->unreadable++;
 		else if (h->epoch)
 			p->count++;
 	}
+}
+
+/* Reads the next `count` positions of the ring, or all that remain. */
+static void read_older_entries(struct history *p, struct ring_reader *ring, uint64_t count)
+{
+	const uint32_t size = ring->set->area.super.history;
+	uint32_t left = (uint32_t)MIN(count, size - ring->done);
+
+	while (left) {
+		const uint32_t end = (uint32_t)((ring->end + size - ring->done - 1) % size) + 1;
+		const uint32_t n = MIN(left, end);
+
+		read_ring_range(p, ring, end - n, n);
+		ring->done += n;
+		left -= n;
+	}
 	qsort(p->entry, p->count, sizeof(*p->entry), compare_by_epoch);
+}
+
+/* Returns true if `p` has every entry of the ring from this epoch on. */
+static bool has_entries_from(const struct history *p, const struct ring_reader *ring,
+			     uint64_t epoch)
+{
+	if (ring->done == ring->set->area.super.history)
+		return true;
+	/* A delayed write or a restored snapshot can leave an outdated epoch record. */
+	if (p->count && p->entry[p->count - 1].epoch > p->epoch.epoch)
+		return false;
+	return MAX(epoch, 1) + ring->done >= ring->end;
+}
+
+/* Returns the epoch of the newest entry that is not among the newest `last`, or 0. */
+static uint64_t find_hidden_epoch(const struct history *p, uint32_t last)
+{
+	return last && p->count > last ? p->entry[p->count - last - 1].epoch : 0;
+}
+
+/*
+ * Reads at least the newest `last` entries and the one before them, or all if `last` is 0. The
+ * caller frees ring->merge.
+ */
+static void read_leaderships(struct history *p, struct ring_reader *ring, uint32_t last)
+{
+	const struct disk_set *set = ring->set;
+
+	p->entry = check_alloc(calloc(set->area.super.history, sizeof(*p->entry)));
+	merge_init(&ring->merge, set);
+	merge_read_volume_name(&ring->merge, set, p->volume, p->name);
+	read_history_epoch(p, &ring->merge, set);
+	if (!last || !p->is_epoch_readable) {
+		read_older_entries(p, ring, RF_HISTORY_MAX);
+		return;
+	}
+	/* The position after the current epoch shows whether the epoch record is outdated. */
+	ring->end = p->epoch.epoch + 2;
+	read_older_entries(p, ring, last + 2ull);
+	while (!has_entries_from(p, ring, find_hidden_epoch(p, last)))
+		read_older_entries(p, ring, ring->done);
 }
 
 static void count_missing_epochs(struct history *p)
@@ -59,42 +125,99 @@ static void count_missing_epochs(struct history *p)
 		p->missing_epochs += p->entry[i].epoch - p->entry[i - 1].epoch - 1;
 }
 
-static void read_service_records(struct history *p, const struct disk_set *set)
+/*
+ * Finds the newest service records without reading the state records of spare node IDs. A node
+ * writes only its own, and `ringfence change` moves the state of a removed ID to node 1.
+ */
+static void scan_recent_state(struct rf_newest_state *newest, const struct history_set *all,
+			      const struct history *p)
 {
-	struct rf_newest_state newest = {0};
+	uint8_t nodes[sizeof(all->used_nodes)] = {0};
+
+	if (p->epoch.owner)
+		rf_bit_set(nodes, p->epoch.owner - 1, true);
+	committed_state_scan(newest, &all->disks, p->volume, nodes);
+	if (newest->annex.epoch >=
+	    MAX(p->epoch.epoch, p->count ? p->entry[p->count - 1].epoch : 0))
+		return;
+	free(newest->payload);
+	for (size_t i = 0; i < sizeof(nodes); i++)
+		nodes[i] |= all->used_nodes[i];
+	rf_bit_set(nodes, 0, true);
+	/* `ringfence retire` clears the slot of a former leader. */
+	for (unsigned n = 0; n < p->count; n++)
+		rf_bit_set(nodes, p->entry[n].owner - 1, true);
+	committed_state_scan(newest, &all->disks, p->volume, nodes);
+}
+
+static void read_service_records(struct history *p, const struct history_set *all,
+				 uint32_t last)
+{
+	struct rf_newest_state newest;
 	struct rf_service_log log;
 
 	/* A pool has no services, and only a leader writes records. */
-	if (!rf_super_is_pool(&set->area.super) && (p->epoch.epoch || p->count))
-		committed_state_scan(&newest, set, p->volume);
+	if (rf_super_is_pool(&all->disks.area.super) || (!p->epoch.epoch && !p->count))
+		return;
+	if (last)
+		scan_recent_state(&newest, all, p);
+	else
+		committed_state_scan(&newest, &all->disks, p->volume, NULL);
 	log = (struct rf_service_log){.data = newest.annex.data, .bytes = newest.annex.bytes};
 	p->are_events_unreadable = rf_service_log_check(&log);
 	if (log.bytes && !p->are_events_unreadable)
 		history_load_events(p, &log);
 	free(newest.payload);
+}
+
+static void keep_newest_entries(struct history *p, uint32_t last)
+{
+	p->hidden_epoch = find_hidden_epoch(p, last);
+	if (p->hidden_epoch) {
+		if (p->request)
+			memmove(p->request, p->request + p->count - last,
+				last * sizeof(*p->request));
+		memmove(p->entry, p->entry + p->count - last, last * sizeof(*p->entry));
+		p->count = last;
+	}
+	p->entry = check_alloc(reallocarray(p->entry, p->count + 1, sizeof(*p->entry)));
+	count_missing_epochs(p);
+}
+
+/* The lease of node 1 is always shown, so that the output is not empty. */
+static bool is_shown(const struct history_set *all, const struct history *p)
+{
+	return all->shows_spare_leases || !rf_super_is_pool(&all->disks.area.super) ||
+	       !p->volume || !p->is_epoch_readable || p->epoch.epoch || p->count ||
+	       p->unreadable;
+}
+
+bool history_read(struct history *p, const struct history_set *all, uint32_t volume,
+		  uint32_t last)
+{
+	struct ring_reader ring = {.set = &all->disks};
+	uint64_t oldest;
+
+	*p = (struct history){.volume = volume};
+	read_leaderships(p, &ring, last);
+	read_service_records(p, all, last);
+	oldest = history_find_oldest_cause(p, find_hidden_epoch(p, last));
+	while (!has_entries_from(p, &ring, oldest))
+		read_older_entries(p, &ring, ring.done);
+	merge_free(&ring.merge);
+	history_explain_events(p);
 	p->request = check_alloc(calloc(p->count + 1, sizeof(*p->request)));
 	for (unsigned n = 1; n < p->count; n++)
 		p->request[n] = history_find_end_request(p, p->entry[n - 1].epoch);
+	keep_newest_entries(p, last);
+	return is_shown(all, p);
 }
 
-static void free_volume_history(struct history *p)
+void history_free(struct history *p)
 {
 	free(p->entry);
 	free(p->event);
 	free(p->request);
-}
-
-static void read_volume_history(struct history *p, const struct disk_set *set)
-{
-	struct merge_reader g;
-
-	merge_init(&g, set);
-	merge_read_volume_name(&g, set, p->volume, p->name);
-	read_history_epoch(p, &g, set);
-	read_history_ring(p, &g, set);
-	count_missing_epochs(p);
-	read_service_records(p, set);
-	merge_free(&g);
 }
 
 static bool is_volume_selected(const struct disk_set *set, uint32_t v, const char *volume)
@@ -129,7 +252,10 @@ static void read_slot_hosts(struct history_set *out, const struct disk_set *set)
 	merge_set_readahead(&g, rf_geo_slot(&set->area.super, 1),
 			    rf_geo_volume(&set->area.super, 0));
 	for (i = 1; i <= out->nodes; i++) {
-		if (!merge_read_slot(&g, set, i, &m, &slot))
+		const bool is_readable = merge_read_slot(&g, set, i, &m, &slot);
+
+		rf_bit_set(out->used_nodes, i - 1, !is_readable || slot.incarnation);
+		if (!is_readable)
 			continue;
 		update_newest_time(out, slot.unix_ns);
 		memcpy(out->host[i], slot.host, RF_HOST_BYTES);
@@ -157,84 +283,58 @@ static void collect_entry_times(struct history_set *out, const struct history *p
 	}
 }
 
-/* Returns true for the host lease of a spare node ID. The lease of node 1 is always shown. */
-static bool is_spare_host_lease(const struct disk_set *set, const struct history *p)
+void history_load_all(struct history_set *all, uint32_t last)
 {
-	return rf_super_is_pool(&set->area.super) && p->volume && p->is_epoch_readable &&
-	       !p->epoch.epoch && !p->count && !p->unreadable;
-}
+	all->list = check_alloc(calloc(all->volumes, sizeof(*all->list)));
+	for (unsigned i = 0; i < all->volumes; i++) {
+		struct ring_reader ring = {.set = &all->disks};
+		struct history p = {.volume = all->volume[i]};
 
-static int history_read(const struct disk_set *set, const char *volume, struct history_set *out)
-{
-	uint32_t v;
-
-	*out = (struct history_set){.count = 0};
-	out->list = check_alloc(calloc(set->area.super.volumes, sizeof(*out->list)));
-	for (v = 0; v < set->area.super.volumes; v++) {
-		struct history *p = &out->list[out->count];
-
-		if (!is_volume_selected(set, v, volume))
-			continue;
-		*p = (struct history){.volume = v};
-		read_volume_history(p, set);
-		if (!volume && is_spare_host_lease(set, p))
-			free_volume_history(p);
+		read_leaderships(&p, &ring, 0);
+		merge_free(&ring.merge);
+		collect_entry_times(all, &p);
+		keep_newest_entries(&p, last);
+		if (is_shown(all, &p))
+			all->list[all->count++] = p;
 		else
-			out->count++;
-	}
-	read_slot_hosts(out, set);
-	for (v = 0; v < out->count; v++)
-		collect_entry_times(out, &out->list[v]);
-	if (out->count)
-		return 0;
-	free(out->list);
-	return fail(RF_EXIT_NO_SUCH,
-		    "Volume '%s' does not exist in the quorum area of cluster '%s' (%u "
-		    "volumes). Omit --volume to show all volumes.",
-		    volume, set->area.super.cluster_name, set->area.super.volumes);
-}
-
-static void history_free(struct history_set *p)
-{
-	while (p->count)
-		free_volume_history(&p->list[--p->count]);
-	free(p->list);
-}
-
-static void keep_newest_entries(struct history_set *p, uint32_t n)
-{
-	unsigned i;
-
-	for (i = 0; i < p->count; i++) {
-		struct history *v = &p->list[i];
-
-		if (v->count <= n)
-			continue;
-		v->hidden_epoch = v->entry[v->count - n - 1].epoch;
-		memmove(v->request, v->request + v->count - n, n * sizeof(*v->request));
-		memmove(v->entry, v->entry + v->count - n, n * sizeof(*v->entry));
-		v->count = n;
-		v->missing_epochs = 0;
-		count_missing_epochs(v);
+			history_free(&p);
 	}
 }
 
-int history_run(int argc, char **argv, const char *volume, uint32_t last,
-		int (*output)(const struct disk_set *set, const struct history_set *all))
+const char *history_find_host(struct history_set *all, uint32_t node)
 {
-	struct history_set all;
-	struct disk_set set;
-	int rc = disk_set_open_available(&set, argc, argv);
+	if (node && !*all->host[node] && !all->list)
+		history_load_all(all, 1);
+	return *all->host[node] ? all->host[node] : NULL;
+}
 
-	if (!rc)
-		rc = history_read(&set, volume, &all);
-	if (!rc) {
-		keep_newest_entries(&all, last ? last : UINT32_MAX);
-		rc = output(&set, &all);
-		history_free(&all);
-	}
-	disk_set_close(&set);
-	return rc;
+int history_open(struct history_set *all, int argc, char **argv, const char *volume)
+{
+	const struct rf_super *s = &all->disks.area.super;
+	int rc;
+
+	*all = (struct history_set){.shows_spare_leases = volume};
+	rc = disk_set_open_available(&all->disks, argc, argv);
+	if (rc)
+		return rc;
+	for (uint32_t v = 0; v < s->volumes; v++)
+		if (is_volume_selected(&all->disks, v, volume))
+			all->volume[all->volumes++] = v;
+	if (!all->volumes)
+		return fail(RF_EXIT_NO_SUCH,
+			    "Volume '%s' does not exist in the quorum area of cluster '%s' (%u "
+			    "volumes). Omit --volume to show all volumes.",
+			    volume, s->cluster_name, s->volumes);
+	read_slot_hosts(all, &all->disks);
+	return 0;
+}
+
+void history_close(struct history_set *all)
+{
+	while (all->count)
+		history_free(&all->list[--all->count]);
+	free(all->list);
+	disk_set_close(&all->disks);
 }
 
 bool history_read_current(const struct disk_set *set, uint32_t volume, struct rf_history *h)

@@ -17,7 +17,7 @@ struct history {
 	/* The number of history entries. The entries are sorted by ascending epoch. */
 	unsigned count;
 	struct rf_history *entry;
-	/* The number of history records that are unreadable on all disks. */
+	/* The number of history records that were read and are unreadable on all disks. */
 	unsigned unreadable;
 	/*
 	 * The number of epochs that have no history entry, counted between the oldest and the
@@ -36,9 +36,13 @@ struct history {
 	const struct rf_service_event **request;
 };
 
+/* An open quorum area, and what its volumes have in common. */
 struct history_set {
-	unsigned count;
-	struct history *list;
+	struct disk_set disks;
+	/* The numbers of the selected volumes. */
+	unsigned volumes;
+	uint32_t volume[RF_VOLUMES_MAX];
+	bool shows_spare_leases;
 	/*
 	 * The newest plausible wall-clock timestamp found on the quorum disks. `ringfence
 	 * timeline` ends its time axis there.
@@ -47,15 +51,34 @@ struct history_set {
 	uint32_t nodes;
 	/* The host name of each node, indexed by node ID. */
 	char host[RF_NODES_MAX + 1][RF_HOST_BYTES];
+	/* Bit i-1 is set unless the slot of node i shows that it was never used. */
+	uint8_t used_nodes[RF_NODES_MAX / 8];
+	/* The volumes that history_load_all() has read. */
+	unsigned count;
+	struct history *list;
 };
 
 /*
- * Opens the quorum disks, reads the newest `last` history entries (0 means all) and passes them
- * to output(). `volume` selects one volume by name or number, or all volumes if it is NULL.
- * Prints any error and returns an exit code.
+ * Opens the quorum disks. `volume` selects one volume by name or number, or all volumes if it
+ * is NULL. Prints any error and returns an exit code. Always call history_close() afterwards.
  */
-int history_run(int argc, char **argv, const char *volume, uint32_t last,
-		int (*output)(const struct disk_set *set, const struct history_set *all));
+int history_open(struct history_set *all, int argc, char **argv, const char *volume);
+void history_close(struct history_set *all);
+/*
+ * Reads the newest `last` leaderships (0 means all) of the volume with this number, and their
+ * service events. Returns false for the lease of a spare node ID, which is not shown. Always
+ * call history_free() afterwards.
+ */
+bool history_read(struct history *p, const struct history_set *all, uint32_t volume,
+		  uint32_t last);
+void history_free(struct history *p);
+/*
+ * Fills all->list with the newest `last` leaderships of each selected volume, without events.
+ * It reads all entries, because they complete all->host and all->newest_ns.
+ */
+void history_load_all(struct history_set *all, uint32_t last);
+/* Returns the host name of a node, or NULL if it is unknown. */
+const char *history_find_host(struct history_set *all, uint32_t node);
 
 /* Lists the phases of a leader change in chronological order. */
 enum history_phase {

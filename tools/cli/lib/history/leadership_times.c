@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Derives the times, phases and end of a leadership from the history entries. See history.h. */
-#include <stdio.h>
-
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
 #include "history.h"
@@ -25,14 +23,6 @@ uint64_t history_valid_time_ns(uint64_t unix_ns)
 	 * local clock is itself implausibly early.
 	 */
 	return now < OLDEST_NS || unix_ns < now + DAY_NS ? unix_ns : 0;
-}
-
-static const char *history_phase_name(enum history_phase p)
-{
-	static const char *const names[PHASE_COUNT] = {"suspect", "prevote", "claim",
-						       "exclude", "open",    "reconcile"};
-
-	return names[p];
 }
 
 uint32_t history_phase_us(const struct rf_history *h, enum history_phase p)
@@ -101,13 +91,14 @@ const char *history_end_reason(const struct history *p, unsigned n)
 
 void history_add_change(struct json_object *o, const struct rf_history *h)
 {
-	char key[32], methods[FLAG_NAMES_BYTES];
+	static const char *const keys[PHASE_COUNT] = {"suspect_us", "prevote_us",
+						      "claim_us",   "exclude_us",
+						      "open_us",    "reconcile_us"};
+	char methods[FLAG_NAMES_BYTES];
 	int i;
 
 	out_int(o, "change_us", (int64_t)history_change_us(h));
-	for (i = 0; i < PHASE_COUNT; i++) {
-		snprintf(key, sizeof(key), "%s_us", history_phase_name(i));
-		out_int(o, key, history_phase_us(h, i));
-	}
+	for (i = 0; i < PHASE_COUNT; i++)
+		out_int(o, keys[i], history_phase_us(h, i));
 	out_text(o, "excluded_by", format_exclusion_methods(methods, h->excluded_by));
 }

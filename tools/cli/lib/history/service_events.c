@@ -111,16 +111,30 @@ static bool has_unrecorded_leader(const struct history *p, uint64_t after, uint6
 	return false;
 }
 
+/*
+ * Returns the event at which the service last ran before `running`, or NULL. Sets `first` to
+ * the service's next change of state.
+ */
+static const struct history_event *find_previous_run(const struct history *p,
+						     const struct history_event *running,
+						     const struct history_event **first)
+{
+	const struct history_event *last;
+
+	*first = running;
+	while ((last = find_previous_state(p, *first, running->e.service)) &&
+	       !is_running_event(&last->e))
+		*first = last;
+	return last;
+}
+
 /* An outage begins with the first other state, or else with the end of the leadership. */
 static uint64_t measure_outage_ns(const struct history *p, const struct history_event *running)
 {
-	const struct history_event *first = running, *last;
+	const struct history_event *first, *last = find_previous_run(p, running, &first);
 	const uint64_t end_ns = history_valid_time_ns(running->e.unix_ns);
 	uint64_t begin_ns = 0;
 
-	while ((last = find_previous_state(p, first, running->e.service)) &&
-	       !is_running_event(&last->e))
-		first = last;
 	if (!last || has_unrecorded_leader(p, last->e.epoch, running->e.epoch))
 		return 0;
 	if (first->e.epoch == last->e.epoch)
@@ -157,6 +171,22 @@ void history_load_events(struct history *p, const struct rf_service_log *log)
 	p->event = check_alloc(calloc(p->events + 1, sizeof(*p->event)));
 	for (uint32_t at = 0; rf_service_log_next(log, &at, &e);)
 		p->event[--left].e = e;
+}
+
+uint64_t history_find_oldest_cause(const struct history *p, uint64_t epoch)
+{
+	const struct history_event *first, *last;
+	uint64_t oldest = epoch;
+
+	for (const struct history_event *i = p->event; i < p->event + p->events; i++)
+		if (i->e.epoch > epoch && is_running_event(&i->e) &&
+		    (last = find_previous_run(p, i, &first)) && last->e.epoch < oldest)
+			oldest = last->e.epoch;
+	return oldest;
+}
+
+void history_explain_events(struct history *p)
+{
 	for (struct history_event *i = p->event; i < p->event + p->events; i++) {
 		if (i->e.action)
 			continue;

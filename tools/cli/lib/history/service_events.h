@@ -18,8 +18,15 @@ struct history_event {
 	const char *leader_change;
 };
 
-/* Fills p->event from a valid log. `p` must already have all of its leaderships. */
+/* Fills p->event with the records of a valid log. */
 void history_load_events(struct history *p, const struct rf_service_log *log);
+/*
+ * Returns the oldest epoch whose leadership explains an event that is newer than `epoch`. The
+ * result is at most `epoch`.
+ */
+uint64_t history_find_oldest_cause(const struct history *p, uint64_t epoch);
+/* Derives the other members of each event from the leaderships that `p` has. */
+void history_explain_events(struct history *p);
 /* Returns the move or failover test that has ended the leadership in `epoch`, or NULL. */
 const struct rf_service_event *history_find_end_request(const struct history *p,
 							uint64_t epoch);

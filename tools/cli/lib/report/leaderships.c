@@ -69,25 +69,36 @@ static void add_leadership_texts(struct json_object *o, const struct history *p,
 	out_text(o, "fenced_by", format_fencing_methods(text, p->entry[n].excluded_by));
 }
 
-static void add_leadership_row(struct json_object *a, const struct history *p, unsigned n)
+/* The row of a table omits the members that no column shows. */
+static struct json_object *build_leadership_row(const void *history, size_t i)
 {
+	const struct history *p = history;
+	const unsigned n = (unsigned)i;
 	const struct rf_history *h = &p->entry[n];
-	struct json_object *o = out_row(a);
+	struct json_object *o = json_object_new_object();
 
 	out_u64(o, "epoch", h->epoch);
 	out_int(o, "owner", h->owner);
 	out_text(o, "host", h->host[0] ? h->host : NULL);
-	out_u64(o, "incarnation", h->incarnation);
-	out_format(o, "incarnation_hex", "%016" PRIx64, h->incarnation);
-	out_text(o, "cause", rf_cause_name(h->cause));
+	if (tool.json) {
+		out_u64(o, "incarnation", h->incarnation);
+		out_format(o, "incarnation_hex", "%016" PRIx64, h->incarnation);
+		out_text(o, "cause", rf_cause_name(h->cause));
+	}
 	add_leadership_times(o, p, n);
-	out_u64(o, "prev_epoch", h->prev_epoch);
-	out_int(o, "prev_owner", h->prev_owner);
-	history_add_change(o, h);
+	if (tool.json) {
+		out_u64(o, "prev_epoch", h->prev_epoch);
+		out_int(o, "prev_owner", h->prev_owner);
+	}
+	if (tool.json || options.show_phases)
+		history_add_change(o, h);
+	else
+		out_int(o, "change_us", (int64_t)history_change_us(h));
 	add_leadership_texts(o, p, n);
+	return o;
 }
 
-static void add_event_row(struct json_object *a, const struct history_set *all,
+static void add_event_row(struct json_object *a, struct history_set *all,
 			  const struct history_event *event)
 {
 	const struct rf_service_event *e = &event->e;
@@ -98,7 +109,7 @@ static void add_event_row(struct json_object *a, const struct history_set *all,
 	out_unix_ms(o, "unix_ms", history_valid_time_ns(e->unix_ns));
 	out_u64(o, "epoch", e->epoch);
 	out_int(o, "node", e->node);
-	out_text(o, "host", *all->host[e->node] ? all->host[e->node] : NULL);
+	out_text(o, "host", history_find_host(all, e->node));
 	out_text(o, "service", *e->service ? e->service : NULL);
 	out_text(o, "state", e->action ? NULL : e->state);
 	out_text(o, "request", request ? rf_action_name(request->action) : NULL);
@@ -113,8 +124,7 @@ static void add_event_row(struct json_object *a, const struct history_set *all,
 			   is_test ? "failover-test" : event->leader_change);
 }
 
-static struct json_object *add_service_events(struct json_object *o,
-					      const struct history_set *all,
+static struct json_object *add_service_events(struct json_object *o, struct history_set *all,
 					      const struct history *p)
 {
 	struct json_object *list = out_array(o, "events");
@@ -126,8 +136,10 @@ static struct json_object *add_service_events(struct json_object *o,
 	return list;
 }
 
-static void print_service_events(struct json_object *list, const struct history *p)
+static void print_service_events(struct history_set *all, const struct history *p)
 {
+	struct json_object *o = json_object_new_object(), *list = add_service_events(o, all, p);
+
 	if (p->are_events_unreadable)
 		printf("The service records are unreadable, so no service of this volume "
 		       "starts. "
@@ -136,6 +148,7 @@ static void print_service_events(struct json_object *list, const struct history 
 	if (json_object_array_length(list))
 		putchar('\n');
 	out_table(list, event_cols, OUT_COLUMN_COUNT(event_cols));
+	json_object_put(o);
 }
 
 static void add_epoch_sector(struct json_object *o, const struct history *p)
@@ -155,9 +168,10 @@ static void add_epoch_sector(struct json_object *o, const struct history *p)
 	out_unix_ms(e, "written_unix_ms", history_valid_time_ns(p->epoch.unix_ns));
 }
 
-static struct json_object *add_volume_history(struct json_object *a, const struct history *p)
+static struct json_object *build_volume_history(struct history_set *all,
+						const struct history *p)
 {
-	struct json_object *o = out_row(a), *list;
+	struct json_object *o = json_object_new_object(), *list;
 	unsigned n;
 
 	out_text(o, "volume", p->name);
@@ -167,8 +181,9 @@ static struct json_object *add_volume_history(struct json_object *a, const struc
 	out_u64(o, "epochs_without_entry", p->missing_epochs);
 	list = out_array(o, "leaderships");
 	for (n = 0; n < p->count; n++)
-		add_leadership_row(list, p, n);
-	return list;
+		json_object_array_add(list, build_leadership_row(p, n));
+	add_service_events(o, all, p);
+	return o;
 }
 
 /* Prints the current epoch of a volume and its owner on one line. */
@@ -223,32 +238,44 @@ static void print_history_notes(const struct history *p, bool is_pool)
 		printf("%u history entries are corrupt or unreadable.\n", p->unreadable);
 }
 
-static int print_history(const struct disk_set *set, const struct history_set *all)
+static void print_volume_history(struct history_set *all, const struct history *p)
 {
-	struct json_object *doc = out_doc(), *a, *list, *events;
-	unsigned i, bad = 0;
-
-	out_text(doc, "cluster", set->area.super.cluster_name);
-	out_uuid(doc, "area_uuid", rf_super_origin(&set->area.super));
-	a = out_array(doc, "volumes");
-	for (i = 0; i < all->count; i++) {
-		const struct history *p = &all->list[i];
-
-		list = add_volume_history(a, p);
-		events = add_service_events(json_object_array_get_idx(a, i), all, p);
-		bad += p->unreadable + !p->is_epoch_readable + p->are_events_unreadable;
-		if (tool.json)
-			continue;
-		if (i)
-			putchar('\n');
-		print_current_epoch(p);
-		out_table(list, options.show_phases ? phase_cols : cols,
-			  options.show_phases ? OUT_COLUMN_COUNT(phase_cols)
-					      : OUT_COLUMN_COUNT(cols));
-		print_history_notes(p, rf_super_is_pool(&set->area.super));
-		print_service_events(events, p);
+	if (tool.json) {
+		out_list_add(build_volume_history(all, p));
+		return;
 	}
-	out_end(doc);
+	if (p->volume != all->volume[0])
+		putchar('\n');
+	print_current_epoch(p);
+	out_table_from(
+		build_leadership_row, p, p->count, options.show_phases ? phase_cols : cols,
+		options.show_phases ? OUT_COLUMN_COUNT(phase_cols) : OUT_COLUMN_COUNT(cols));
+	print_history_notes(p, rf_super_is_pool(&all->disks.area.super));
+	print_service_events(all, p);
+}
+
+/* Reads and prints one volume at a time, so that the memory does not depend on their number. */
+static int print_history(struct history_set *all)
+{
+	unsigned bad = 0;
+
+	if (tool.json) {
+		struct json_object *doc = out_doc();
+
+		out_text(doc, "cluster", all->disks.area.super.cluster_name);
+		out_uuid(doc, "area_uuid", rf_super_origin(&all->disks.area.super));
+		out_list_begin(doc, "volumes");
+	}
+	for (unsigned i = 0; i < all->volumes; i++) {
+		struct history p;
+
+		if (history_read(&p, all, all->volume[i], options.last))
+			print_volume_history(all, &p);
+		bad += p.unreadable + !p.is_epoch_readable + p.are_events_unreadable;
+		history_free(&p);
+	}
+	if (tool.json)
+		out_list_end();
 	return bad ? fail(RF_EXIT_BAD_DATA,
 			  "%u records are corrupt or unreadable. Run `ringfence verify` for "
 			  "repair instructions.",
@@ -258,6 +285,11 @@ static int print_history(const struct disk_set *set, const struct history_set *a
 
 int report_history(const struct history_options *wanted, int count, char **disks)
 {
+	struct history_set all;
+	int rc;
+
 	options = *wanted;
-	return history_run(count, disks, options.volume, options.last, print_history);
+	rc = history_open(&all, count, disks, options.volume) ?: print_history(&all);
+	history_close(&all);
+	return rc;
 }

@@ -300,7 +300,7 @@ static void verify_service_records(struct volume_check *w)
 	struct rf_newest_state newest;
 	struct record r;
 
-	if (committed_state_scan(&newest, w->set, w->volume))
+	if (committed_state_scan(&newest, w->set, w->volume, NULL))
 		rf_newest_annex_check_loss(&newest.annex, s->id.nodes, newest.epoch,
 					   w->highest_epoch);
 	r = record_locate(s, RF_KIND_STATE, w->volume, newest.node ?: 1, 0);
