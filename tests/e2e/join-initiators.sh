@@ -76,6 +76,10 @@ for command in 'join --dry-run --file /dev/zero' 'join --dry-run --file -' --rel
 	expect_output "larger than 32 MiB"
 done
 
+say "A failed read is not mistaken for invalid data."
+expect_exit 74 on c ringfence join --dry-run --file /etc
+expect_output "/etc: Failed to read the input: Is a directory"
+
 say "The join data lacks the identities."
 jq 'del(.initiators)' "$LAB/current.json" >"$LAB/partial.json"
 expect_exit 65 on c ringfence join --file "$LAB/partial.json" --dry-run

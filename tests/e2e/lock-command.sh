@@ -26,7 +26,14 @@ for byte in fe ff; do
 	expect_exit 0 tool 1 lock -n pool0 "$(printf '%b' "a\\x$byte")" -- \
 		"$LAB_BIN/ringfence" --json locks --config "$LAB/node1.conf"
 	expect "the name is ambiguous" json_true "any(.locks[]; .name == \"a?\" and .name_hex == \"61$byte\")" "$LAB/out"
+	expect_exit 0 tool 1 lock -n pool0 "$(printf '%b' "a\\x$byte")" -- \
+		"$LAB_BIN/ringfence" --json dump --record locks "$LAB_AREA"
+	expect "the name is ambiguous in the dump" \
+		json_true "any(.records[].fields.entries[]; .name == \"a?\" and .name_hex == \"61$byte\")" "$LAB/out"
 done
+expect_exit 0 tool 1 lock -n pool0 'a?' -- "$LAB_BIN/ringfence" --json dump --record locks "$LAB_AREA"
+expect "a printable name has name_hex" \
+	json_true 'any(.records[].fields.entries[]; .name == "a?" and (has("name_hex") | not))' "$LAB/out"
 
 # A conflict names the holder, and a waiting command starts only after the holder's command.
 hold_lock 1 'vm 1'
