@@ -4,7 +4,7 @@
 # `make install-lvm` is separate from `make install`, because it switches lvmlockd to ringfence.
 
 LVMLIBDIR ?= $(LIBDIR)/ringfence/lvm
-# Debian's incus.service has this directory first in its PATH.
+# The drop-in for incus.service puts this directory first in its PATH.
 INCUSDIR ?= $(PREFIX)/libexec/incus
 LVM_LIBRARY := $(B)/lib/lvm/libsanlock_client.so.1
 lvm_entry_points := tools/lvm/sanlock_abi.c tools/lvm/monitor.c
@@ -29,7 +29,9 @@ install-lvm: $(LVM_LIBRARY) $(B)/bin/ringfence-lvm
 	$(call rf_install,0755,$(LIBEXECDIR),$(B)/bin/ringfence-lvm)
 	$(call rf_install_paths,$(LIBEXECDIR),lvm-setup,tools/lvm/setup,0755)
 	$(call rf_install_paths,$(LIBEXECDIR),lvm-await-stops,tools/lvm/await-stops,0755)
-	$(call rf_install,0755,$(INCUSDIR),$(wildcard tools/lvm/incus/*))
+	$(call rf_install,0755,$(INCUSDIR),tools/lvm/incus/lvchange)
+	$(call rf_install_paths,$(INCUSDIR),sanlock,tools/lvm/incus/sanlock,0755)
+	$(call rf_install_paths,$(DATADIR),incus.env,tools/lvm/systemd/incus.env)
 	$(call rf_install_paths,$(UNITDIR),ringfence-lvm.service,tools/lvm/systemd/ringfence-lvm.service)
 	$(call rf_install_paths,$(UNITDIR)/incus.service.d,ringfence-lvm.conf,tools/lvm/systemd/incus.conf)
 	$(call rf_install_paths,$(UNITDIR)/lvmlockd.service.d,ringfence.conf,tools/lvm/systemd/lvmlockd.conf)

@@ -9,7 +9,7 @@ check-services: test-programs
 ifeq ($(rf_quick),)
 	@RF_SIDE_BY_SIDE=3 tests/lib/run services tests/system/services/database.sh tests/system/services/setup.sh \
 		tests/system/services/failover.sh tests/system/services/parts.sh tests/system/services/adoption.sh \
-		tests/system/services/test-failover.sh tests/system/services/surroundings.sh tests/system/services/lvm-shutdown.sh tests/system/services/orderly-stop.sh \
+		tests/system/services/test-failover.sh tests/system/services/surroundings.sh tests/system/services/lvm-shutdown.sh tests/system/services/incus-unit.sh tests/system/services/orderly-stop.sh \
 		tests/system/services/stop-accidents.sh tests/system/services/stop-own-units.sh tests/system/services/supervisor.sh \
 		tests/system/services/supervisor-accidents.sh tests/system/services/restarts.sh tests/system/services/checks.sh tests/system/services/remedies.sh \
 		tests/system/services/file.sh tests/system/services/setup-accidents.sh tests/system/services/stopped.sh \

@@ -20,7 +20,8 @@ define rf_install_paths
 @printf '  %-7s %s\n' INSTALL $(DESTDIR)$(1)/$(2)
 @mkdir -p $(DESTDIR)$(1)
 @sed -e 's,@SBINDIR@,$(SBINDIR),g' -e 's,@BINDIR@,$(BINDIR),g' -e 's,@DATADIR@,$(DATADIR),g' \
-	-e 's,@LIBEXECDIR@,$(LIBEXECDIR),g' -e 's,@LVMLIBDIR@,$(LVMLIBDIR),g' $(3) >$(DESTDIR)$(1)/$(2)
+	-e 's,@LIBEXECDIR@,$(LIBEXECDIR),g' -e 's,@LVMLIBDIR@,$(LVMLIBDIR),g' \
+	-e 's,@INCUSDIR@,$(INCUSDIR),g' $(3) >$(DESTDIR)$(1)/$(2)
 @chmod $(or $(4),0644) $(DESTDIR)$(1)/$(2)
 
 endef

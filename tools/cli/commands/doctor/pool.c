@@ -208,8 +208,8 @@ static void check_incus_path(void)
 
 	if (host_run(hosts_local(), &LVM_QUERY("sh", "-c", script), NULL))
 		doctor_report(DOCTOR_WARN, "lvm", "incus",
-			      "Install ringfence-lvm and jq, and put /usr/libexec/incus first "
-			      "in the PATH of incus.service.",
+			      "Install ringfence-lvm and jq, and restart incus.service. A "
+			      "drop-in that sets its PATH must put /usr/libexec/incus first.",
 			      "Incus does not fence a host before it restarts the instances of "
 			      "that host, so two copies of an instance can write.");
 }
