@@ -4,8 +4,10 @@
  *
  * The program overwrites both exports. In each round, it runs the same requests against each
  * server for a short time, so that other activity on the machine affects both alike. It prints
- * the median ratio of the rounds and its 95 % confidence interval. If CONNECTIONS is set in the
- * environment, the requests in flight to the baseline are spread over that many connections.
+ * the median ratio of the rounds and its 95 % confidence interval. It also prints the median
+ * CPU time of each server for one request, so the servers must listen on Unix sockets. If
+ * CONNECTIONS is set in the environment, the requests in flight to the baseline are spread over
+ * that many connections.
  */
 #include <err.h>
 #include <libnbd.h>
@@ -13,12 +15,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
+#include <sys/socket.h>
+
+#include "samples.h"
 
 #define SMALL 4096u
 #define LARGE (1u << 20)
-#define WARM_UP_S 0.003
-#define MEASURE_S 0.02
+#define WARM_UP_MS 3
+#define MEASURE_MS 20
 #define ROUNDS_MIN 6
 #define ROUNDS_MAX 10000
 #define CONNECTIONS_MAX 16
@@ -42,14 +46,6 @@ static const struct load {
 
 static char buffer[LARGE];
 static int baseline_connections = 1;
-
-static double read_clock_s(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
-}
 
 /* Returns the result of a libnbd call, or exits if the call has failed. */
 static int64_t require_success(int64_t result)
@@ -88,10 +84,10 @@ static int64_t submit_request(struct nbd_handle *nbd, const struct load *load, u
 }
 
 /* Runs a load at random offsets and returns the number of requests. */
-static unsigned run_load(struct nbd_handle *nbd, const struct load *load, double seconds)
+static unsigned run_load(struct nbd_handle *nbd, const struct load *load, double ms)
 {
 	uint64_t blocks = (uint64_t)require_success(nbd_get_size(nbd)) / load->bytes;
-	double start = read_clock_s();
+	double start = read_clock_ms(CLOCK_MONOTONIC);
 	unsigned requests = 0;
 
 	if (!blocks)
@@ -102,7 +98,7 @@ static unsigned run_load(struct nbd_handle *nbd, const struct load *load, double
 		requests++;
 		while (nbd_aio_in_flight(nbd) >= load->depth)
 			require_success(nbd_poll(nbd, -1));
-	} while (read_clock_s() - start < seconds);
+	} while (read_clock_ms(CLOCK_MONOTONIC) - start < ms);
 	while (nbd_aio_in_flight(nbd) > 0)
 		require_success(nbd_poll(nbd, -1));
 	return requests;
@@ -119,28 +115,42 @@ static void *run_client(void *data)
 {
 	struct client *c = data;
 
-	c->requests = run_load(c->nbd, &c->load, MEASURE_S);
+	c->requests = run_load(c->nbd, &c->load, MEASURE_MS);
 	return NULL;
+}
+
+static double read_server_cpu_ms(struct nbd_handle *nbd)
+{
+	struct ucred peer;
+	socklen_t bytes = sizeof(peer);
+	clockid_t clock;
+
+	if (getsockopt(nbd_aio_get_fd(nbd), SOL_SOCKET, SO_PEERCRED, &peer, &bytes) ||
+	    !peer.pid || clock_getcpuclockid(peer.pid, &clock))
+		errx(1, "Failed to find the process of the server. Use a Unix socket");
+	return read_clock_ms(clock);
 }
 
 /*
  * Returns the requests per second of one server. Each call uses new connections, so that the
  * placement of the server's threads and buffers does not favour one server for a whole run.
  */
-static double measure_server(const char *uri, const struct load *load, int connections)
+static double measure_server(const char *uri, const struct load *load, int connections,
+			     double *cpu_us)
 {
 	const int count = connections < load->depth ? connections : load->depth;
 	struct client clients[CONNECTIONS_MAX], *c;
 	unsigned requests = 0;
-	double start, rate;
+	double start, rate, cpu_ms;
 
 	for (c = clients; c < clients + count; c++) {
 		*c = (struct client){.nbd = nbd_create(), .load = *load};
 		c->load.depth /= count;
 		require_success(c->nbd ? nbd_connect_uri(c->nbd, uri) : -1);
-		run_load(c->nbd, &c->load, WARM_UP_S);
+		run_load(c->nbd, &c->load, WARM_UP_MS);
 	}
-	start = read_clock_s();
+	cpu_ms = read_server_cpu_ms(clients->nbd);
+	start = read_clock_ms(CLOCK_MONOTONIC);
 	for (c = clients; c < clients + count; c++)
 		if (pthread_create(&c->thread, NULL, run_client, c))
 			errx(1, "Failed to start a thread");
@@ -148,7 +158,8 @@ static double measure_server(const char *uri, const struct load *load, int conne
 		pthread_join(c->thread, NULL);
 		requests += c->requests;
 	}
-	rate = requests / (read_clock_s() - start);
+	rate = 1e3 * requests / (read_clock_ms(CLOCK_MONOTONIC) - start);
+	*cpu_us = 1e3 * (read_server_cpu_ms(clients->nbd) - cpu_ms) / requests;
 	for (c = clients; c < clients + count; c++) {
 		require_success(nbd_shutdown(c->nbd, 0));
 		nbd_close(c->nbd);
@@ -156,33 +167,21 @@ static double measure_server(const char *uri, const struct load *load, int conne
 	return rate;
 }
 
-static int compare_doubles(const void *a, const void *b)
-{
-	double x = *(const double *)a, y = *(const double *)b;
-
-	return (x > y) - (x < y);
-}
-
-/* Sorts the values and returns their median. */
-static double sort_for_median(double *values, int count)
-{
-	qsort(values, (size_t)count, sizeof(*values), compare_doubles);
-	return (values[(count - 1) / 2] + values[count / 2]) / 2;
-}
-
 /* Prints the result of one load and returns the median ratio. */
 static double compare_servers(char *const uri[2], const struct load *load, int rounds)
 {
 	const int connections[2] = {1, baseline_connections};
-	static double rates[2][ROUNDS_MAX], ratios[ROUNDS_MAX];
+	static double rates[2][ROUNDS_MAX], cpu_us[2][ROUNDS_MAX], ratios[ROUNDS_MAX];
 	int margin = 0;
 	double ratio;
 
 	for (int round = 0; round < rounds; round++) {
 		int first = round % 2;
 
-		rates[first][round] = measure_server(uri[first], load, connections[first]);
-		rates[!first][round] = measure_server(uri[!first], load, connections[!first]);
+		rates[first][round] = measure_server(uri[first], load, connections[first],
+						     &cpu_us[first][round]);
+		rates[!first][round] = measure_server(uri[!first], load, connections[!first],
+						      &cpu_us[!first][round]);
 		ratios[round] = rates[0][round] / rates[1][round];
 	}
 	ratio = sort_for_median(ratios, rounds);
@@ -190,9 +189,11 @@ static double compare_servers(char *const uri[2], const struct load *load, int r
 	 * / 2. */
 	while (margin * margin < rounds)
 		margin++;
-	printf("load=%s iops=%.0f baseline_iops=%.0f ratio=%.2f low=%.2f high=%.2f\n",
+	printf("load=%s iops=%.0f baseline_iops=%.0f ratio=%.2f low=%.2f high=%.2f cpu_us=%.1f "
+	       "baseline_cpu_us=%.1f\n",
 	       load->name, sort_for_median(rates[0], rounds), sort_for_median(rates[1], rounds),
-	       ratio, ratios[rounds / 2 - margin], ratios[(rounds - 1) / 2 + margin]);
+	       ratio, ratios[rounds / 2 - margin], ratios[(rounds - 1) / 2 + margin],
+	       sort_for_median(cpu_us[0], rounds), sort_for_median(cpu_us[1], rounds));
 	fflush(stdout);
 	return ratio;
 }
