@@ -13,6 +13,10 @@ bench-idle: test-programs
 	@tests/bench/idle
 	@tests/bench/rehearsal
 
+$(eval $(call rf_program,rf-measure,tests/bench/measure.c,,))
+$(eval $(call rf_program,rf-library-times,tests/bench/library.c,libringfence,))
+
+# PARTS and SIZES select some of the measurements. The script lists their values.
 bench-commands: test-programs
 	@tests/bench/commands
 
