@@ -507,14 +507,14 @@ static uint64_t serve_queue(struct rf_arbiter *a)
 					      ? UINT64_MAX
 					      : a->now_ns + w->lock.wait_ms * RF_MS_NS;
 		}
-		if (!is_behind(a, w, *first)) {
+		if (!is_behind(a, w, *first))
 			serve_waiter(a, w);
-			if (w->is_queued && w->needs_place && !w->place)
-				publish_place(a, w);
-			if (w->is_queued && w->needs_place)
-				*first = w;
-		} else if (is_unresponsive(a, w)) {
+		else if (is_unresponsive(a, w))
 			finish_waiter(a, w, (struct rf_lock_outcome){.error = EBUSY});
+		if (w->is_queued && w->needs_place && !is_behind(a, w, *first)) {
+			*first = w;
+			if (!w->place)
+				publish_place(a, w);
 		}
 		if (w->is_queued)
 			next_ns = MIN(next_ns, get_due_ns(a, w));

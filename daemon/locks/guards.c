@@ -200,12 +200,14 @@ static int connect_guard(struct rf_locks *l, struct rf_guard *g)
 	}
 	g->fd = fd;
 	g->started_ns = is_new ? rf_loop_clock_ns() : 0;
-	if (is_new && s->flags & RF_SESSION_BUFFERED && get_pool_config(l)->devices)
+	if (is_new && s->flags & RF_SESSION_BUFFERED && get_pool_config(l)->devices &&
+	    !g->was_replaced)
 		rf_log(RF_LOG_WARNING,
 		       "pool %s: Process %u gets a new " RF_GUARD_NAME " process. Its release "
 		       "cannot report an earlier write error that another program has "
 		       "received. Check the kernel log for lost writes.",
 		       l->name, s->pid);
+	g->was_replaced |= is_new && s->flags & RF_SESSION_BUFFERED;
 	schedule_guard_check(l);
 	return 0;
 }
@@ -260,7 +262,7 @@ void rf_guards_check(struct rf_locks *l)
 	     g++) {
 		const struct rf_lock_session *s = get_guard_session(l, g);
 
-		if (s->id && s->flags && g->fd < 0)
+		if (s->id && s->flags && g->fd < 0 && !g->is_closing)
 			start_guard_work(l, g,
 					 s->flags & RF_SESSION_BUFFERED ? RF_GUARD_WATCH
 									: RF_GUARD_CHECK_JOB,
@@ -305,8 +307,8 @@ bool rf_guards_sync(void *locks, uint32_t client, unsigned sync)
 	struct rf_lock_session *s = g ? get_guard_session(l, g) : NULL;
 	uint32_t work = 0;
 
-	if (!s)
-		return true;
+	if (!s || g->is_closing)
+		return !s;
 	if (sync & RF_SYNC_SETTLE && s->flags & RF_SESSION_JOB)
 		work |= RF_GUARD_CHECK_JOB;
 	if (sync & RF_SYNC_SETTLE && (s->flags || w->flags & RF_CTL_KILLED) &&

@@ -21,7 +21,7 @@ struct rf_guards {
 		bool is_closing;  /* The session's program has exited, and its last work has
 				     begun. */
 		uint32_t closing_done; /* The steps of that work that have succeeded. */
-		bool is_error_seen, has_logged;
+		bool is_error_seen, has_logged, was_replaced;
 		uint64_t started_ns; /* When a guard that has not greeted yet was ordered; else
 					0. */
 		uint64_t retry_ns;   /* The earliest time of the next request. */
