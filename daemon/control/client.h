@@ -179,6 +179,11 @@ bool rf_control_continue_stream(struct rf_control *c);
 
 /* ---- saved_clients.c ---- */
 
+/* Initialize an unused entry with a socket. Returns NULL if all entries are in use. */
+struct client *rf_client_create(struct rf_control *c, int fd);
+/* Give the client a slot. Returns false if none is free for a client of its kind. */
+bool rf_client_take_slot(struct rf_control *c, struct client *k, bool is_session);
+void rf_client_release_slot(struct rf_control *c, struct client *k);
 /*
  * Save a client in the checkpoint from which a restarted daemon restores its connections. Call
  * this after each change to a client.
@@ -194,11 +199,6 @@ bool rf_client_move_connection(struct rf_control *c, struct client *from, struct
 void rf_client_close(struct rf_control *c, struct client *k);
 /* Return the number of connections that leave half of the open files to the daemon. */
 uint32_t rf_clients_get_capacity(void);
-/* Initialize an unused entry with a socket. Returns NULL if all entries are in use. */
-struct client *rf_client_create(struct rf_control *c, int fd);
-/* Give the client a slot. Returns false if none is free for a client of its kind. */
-bool rf_client_take_slot(struct rf_control *c, struct client *k, bool is_session);
-void rf_client_release_slot(struct rf_control *c, struct client *k);
 /*
  * Admit the current request, which will keep its connection for a long time. If too few
  * connections would remain for short requests, displace a pool request of a lower rank.

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -11,6 +12,45 @@
 #include "daemon/lib/sys/clock.h"
 
 #define RECENT_STREAM_NS 1000000000ull
+
+struct client *rf_client_create(struct rf_control *c, int fd)
+{
+	for (uint32_t i = 0; i < c->capacity; i++)
+		if (c->client[i].fd < 0) {
+			c->client[i] =
+				(struct client){.fd = fd, .last_request_ns = rf_boot_ns()};
+			c->end = MAX(c->end, i + 1);
+			return &c->client[i];
+		}
+	return NULL;
+}
+
+bool rf_client_take_slot(struct rf_control *c, struct client *k, bool is_session)
+{
+	struct client_slot *unused = NULL;
+	uint32_t sessions = 0;
+
+	for (struct client_slot *s = c->slot; s < c->slot + RF_CONTROL_SLOTS; s++)
+		if (!s->client)
+			unused = s;
+		else if (is_session && s->client->run && c->ops.is_pool)
+			sessions += c->ops.is_pool(c->ops.ctx, (uint32_t)s->client->volume);
+	if (!unused || sessions >= RF_CONTROL_SESSIONS_MAX)
+		return false;
+	*unused = (struct client_slot){.client = k};
+	k->slot = unused;
+	return true;
+}
+
+void rf_client_release_slot(struct rf_control *c, struct client *k)
+{
+	if (!k->slot)
+		return;
+	if (c->ops.checkpoint)
+		c->ops.checkpoint->client[rf_client_get_slot(c, k)].fd = -1;
+	k->slot->client = NULL;
+	k->slot = NULL;
+}
 
 static void save_client(struct rf_control *c, const struct client *k, bool survives)
 {
