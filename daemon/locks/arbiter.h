@@ -115,7 +115,7 @@ struct rf_lock_waiter {
 	bool needs_place; /* The request has had to wait for another local program. */
 	bool is_synced;
 	unsigned sync_work; /* The RF_SYNC_* work for which the request waits; 0 = none. */
-	/* The times at which that wait began, and at which the client was last told of it. */
+	/* The times at which that wait began, and at which the client was last notified. */
 	uint64_t sync_ns, progress_ns;
 	uint32_t place;     /* The ID of the request's place in the core plus 1; 0 = none. */
 	uint64_t probed_ns; /* Time of the last probe, or of the arrival; 0 = now. */

@@ -366,7 +366,7 @@ static void read_child_requests(struct machine *m, struct child *c)
 		else if (c->kind == CHILD_RUNNER)
 			serve_hook(m, &q.hook);
 	}
-	if (n == 0)
+	if (n == 0 || (c->kind == CHILD_HELPER && errno == ECONNRESET))
 		child_exit(c);
 }
 
