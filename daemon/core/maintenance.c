@@ -98,6 +98,9 @@ bool rf_maintenance_excludes(const struct rf_core *c, const struct volume *v, ui
 	if (rf_super_is_pool(&c->super) &&
 	    (node == rf_host_of_lease(v->number) || rf_eviction_is_forced(c, v)))
 		return false;
+	/* A host that has missed a change would otherwise block every lock of the pool. */
+	if (RF_RULE(MIGRATE_ABSENT, rf_locks_await_switch(c, v)))
+		return false;
 	return RF_RULE(MAINTENANCE,
 		       is_in_maintenance(c) && v->claim.owner && v->claim.owner != node);
 }
