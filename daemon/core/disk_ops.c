@@ -105,7 +105,8 @@ static void set_read_range(const struct rf_core *c, const struct disk_request *i
 		length = 0;
 		break;
 	case OP_LOCK_READ:
-		bucket = c->locks.request[io->index].bucket;
+		bucket = io->index == RF_LOCK_QUEUE_READ ? c->lock_queue.read.bucket
+							 : c->locks.request[io->index].bucket;
 		read = rf_geo_locks(s, bucket & ~1u, 1);
 		length = (1ull + (rf_lock_partner(s, bucket) != bucket)) * c->nodes *
 			 s->id.stride_bytes;

@@ -168,7 +168,7 @@ struct disk_io {
 	 */
 	uint8_t peer_busy[RF_NODES_MAX + 1];
 	/* Bitmaps of the disks with a pending operation, by bucket pair and by request. */
-	uint8_t lock_write_busy[RF_LOCK_BUCKETS_MAX], lock_read_busy[RF_CORE_LOCK_REQUESTS];
+	uint8_t lock_write_busy[RF_LOCK_BUCKETS_MAX], lock_read_busy[RF_CORE_LOCK_REQUESTS + 1];
 	/* Numbers of pending lock writes and lock reads on each disk. */
 	uint8_t lock_writes[RF_DISKS_MAX], lock_reads[RF_DISKS_MAX];
 	/*

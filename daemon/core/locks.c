@@ -137,16 +137,17 @@ static void begin_attempt(struct rf_core *c, struct lock_request *r)
 }
 
 /*
- * Withdraw the wanted mode, and publish the place of a waiter. A host that fails in this state
- * needs no eviction, because it cannot hold the lock.
+ * Publish the place of a waiter. If the request yields, also withdraw the wanted mode. A host
+ * that fails in that state needs no eviction, because it cannot hold the lock.
  */
-static void yield_lock(struct rf_core *c, struct lock_request *r)
+static void queue_request(struct rf_core *c, struct lock_request *r, bool yields)
 {
-	const bool withdraws = r->entry.wanted != r->entry.held;
+	const bool withdraws = yields && r->entry.wanted != r->entry.held;
 
 	if (!withdraws && r->turn.is_published == r->waits)
 		return;
-	r->entry.wanted = r->entry.held;
+	if (withdraws)
+		r->entry.wanted = r->entry.held;
 	r->turn.is_published = r->waits;
 	rf_lock_table_set(c, &r->entry);
 	if (withdraws)
@@ -185,8 +186,10 @@ void rf_locks_on_request(struct rf_core *c, const struct rf_core_lock_request *r
 	if (request->cancels) {
 		rf_each_lock_request (c, old)
 			if (old->id == request->id && old->reported.result &&
-			    rf_own_lease_epoch(c))
+			    rf_own_lease_epoch(c)) {
+				rf_lock_queue_on_cancel(c, old);
 				finish_request(c, old, old->reported);
+			}
 		return;
 	}
 	if (has_lease) {
@@ -205,19 +208,17 @@ void rf_locks_on_request(struct rf_core *c, const struct rf_core_lock_request *r
 	if (request->mode < entry.held)
 		entry.held = (uint8_t)request->mode;
 	entry.wanted = entry.held;
-	*r = (struct lock_request){
-		.id = request->id,
-		.mode = request->mode,
-		.bucket = bucket,
-		.waits = request->waits,
-		.joins = request->joins && entry.held == request->mode,
-		.spares_readers = request->spares_readers,
-		.turn = {.place = {0, rf_lock_name_hash(entry.name), (uint8_t)request->mode},
-			 .waited_ms = request->waited_ms},
-		.entry = entry,
-		.began_ns = c->now,
-		.until_ns = c->now + rf_eviction_limit_ns(c),
-		.view = r->view};
+	*r = (struct lock_request){.id = request->id,
+				   .mode = request->mode,
+				   .bucket = bucket,
+				   .waits = request->waits,
+				   .joins = request->joins && entry.held == request->mode,
+				   .spares_readers = request->spares_readers,
+				   .turn = rf_lock_queue_begin_turn(c, request),
+				   .entry = entry,
+				   .began_ns = c->now,
+				   .until_ns = c->now + rf_eviction_limit_ns(c),
+				   .view = r->view};
 	c->locks.pending++;
 	/*
 	 * A request that will probably wait reads first, so that it disturbs no other request.
@@ -253,14 +254,24 @@ static bool is_record_outdated(const struct rf_core *c, const struct lock_reques
 	       rf_lock_record_is_outdated(record, partner, r->entry.name);
 }
 
-void rf_locks_on_read(struct rf_core *c, struct volume *v, const struct disk_op *op,
-		      const uint8_t *records)
+static void handle_queue_read(struct rf_core *c, const struct disk_op *op,
+			      const uint8_t *records)
+{
+	const void *record[RF_NODES_MAX + 1] = {};
+
+	rf_each_other (c, j)
+		record[j] = get_read_record(c, records, c->lock_queue.read.bucket, j);
+	rf_lock_queue_on_read(c, op, record);
+}
+
+static void handle_request_read(struct rf_core *c, const struct disk_op *op,
+				const uint8_t *records)
 {
 	struct lock_request *r = &c->locks.request[op->index];
 	bool is_contended = false;
 
-	rf_assert(!v && op->index < RF_CORE_LOCK_REQUESTS && op->tag);
-	if (!records || op->tag != r->attempt)
+	rf_assert(op->index < RF_CORE_LOCK_REQUESTS);
+	if (op->tag != r->attempt)
 		return;
 	r->read_done |= DISK_BIT(op->disk);
 	rf_each_other (c, j) {
@@ -289,11 +300,21 @@ void rf_locks_on_read(struct rf_core *c, struct volume *v, const struct disk_op 
 		view->held = entry.held;
 		view->wanted = entry.wanted;
 		view->has_changed = false;
-		rf_lock_queue_on_record(c, r, view, record);
+		rf_lock_queue_on_record(r, view, record);
 	}
 	rf_each_other (c, j)
 		is_contended |= r->view[j].place.mode != RF_MODE_NONE;
 	rf_bit_set(c->locks.contended, r->bucket, is_contended);
+}
+
+void rf_locks_on_read(struct rf_core *c, struct volume *v, const struct disk_op *op,
+		      const uint8_t *records)
+{
+	rf_assert(!v && op->tag);
+	if (records && op->index == RF_LOCK_QUEUE_READ)
+		handle_queue_read(c, op, records);
+	else if (records)
+		handle_request_read(c, op, records);
 }
 
 void rf_locks_on_region(struct rf_core *c, const struct volume *v, const struct disk_op *op,
@@ -522,10 +543,10 @@ static void decide_request(struct rf_core *c, struct lock_request *r)
 	}
 	if (a.is_final || is_overdue)
 		report_result(c, r, a.reply);
-	if (r->attempt && a.must_yield)
-		yield_lock(c, r);
-	else if (r->attempt && is_yielding)
+	if (r->attempt && is_yielding && !a.must_yield)
 		begin_attempt(c, r);
+	else if (r->attempt)
+		queue_request(c, r, a.must_yield);
 }
 
 static void submit_lock_reads(struct rf_core *c, struct lock_request *r)
@@ -574,6 +595,7 @@ void rf_locks_advance(struct rf_core *c)
 	rf_each_other (c, j)
 		rf_eviction_set_needed(&c->volume[rf_host_lease_of(j)], false);
 	c->locks.timeout_ns = UINT64_MAX;
+	rf_lock_queue_submit_reads(c);
 	rf_each_lock_request (c, r) {
 		advance_request(c, r);
 		if (r->attempt && get_poll_ns(c, r) < c->locks.timeout_ns)

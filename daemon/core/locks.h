@@ -8,22 +8,41 @@
 struct disk_op;
 struct volume;
 
+/* The index of the OP_LOCK_READ that draws the tickets of local places. */
+#define RF_LOCK_QUEUE_READ RF_CORE_LOCK_REQUESTS
+#define RF_LOCK_CANCELLED_PLACES 64u
+
 /* Declares the order in which the hosts of a pool receive a lock that they wait for. */
 struct lock_queue {
-	uint64_t clock_offset_ms; /* Difference between the ticket clock and the boot clock. */
 	/* The places of the programs that wait for other programs of this host. */
 	struct local_place {
-		struct rf_lock_place place;
+		struct rf_lock_place place; /* Its ticket is 0 until it is drawn. */
 		uint32_t bucket;
+		uint64_t first_read; /* Tag of the first read that begins after the arrival. */
 	} local[RF_CORE_LOCK_REQUESTS];
 	uint32_t end; /* All local places from this index on are unused. */
+	/* The latest read of a bucket for those places. */
+	struct queue_read {
+		uint64_t tag;
+		uint64_t last_ticket; /* The highest ticket that it has found. */
+		uint64_t repeat_ns;   /* Time at which to repeat it; 0 = it is complete. */
+		uint32_t bucket;
+		uint8_t submitted, done; /* Bitmaps of the disks. */
+	} read;
+	/* The place of the last cancelled request, indexed by the hash of its lock's name. */
+	struct cancelled_place {
+		struct rf_lock_place place;
+		uint64_t arrived_ns;
+	} cancelled[RF_LOCK_CANCELLED_PLACES];
 };
 
 /* The position of one request in the queue of its lock. */
 struct lock_turn {
 	struct rf_lock_place place;
-	bool is_published;  /* This node's record shows the place, so its ticket is final. */
-	uint64_t waited_ms; /* Time for which the program had waited before the request. */
+	bool is_published; /* This node's record shows the place, so its ticket cannot rise. */
+	uint64_t arrived_ns;  /* Time at which the program began to wait. */
+	uint64_t kept_ticket; /* The program's ticket from a cancelled request; 0 = none. */
+	uint64_t last_ticket; /* The highest ticket that the request has read. */
 	/* The sum of the earlier tickets, and the last time at which the queue made progress.
 	 */
 	uint64_t earlier_tickets, progress_ns;
@@ -103,10 +122,20 @@ void rf_locks_discard_reads(struct rf_core *c);
 void rf_locks_advance(struct rf_core *c);
 
 void rf_lock_queue_set_place(struct rf_core *c, const struct rf_core_lock_request *request);
+/* Return the turn of a new request. */
+struct lock_turn rf_lock_queue_begin_turn(const struct rf_core *c,
+					  const struct rf_core_lock_request *request);
+/* Keep the ticket of a request for the case that its program continues to wait. */
+void rf_lock_queue_on_cancel(struct rf_core *c, const struct lock_request *r);
 /* Store in `view` the first conflicting place that a node's newest record has for the requested
  * lock. */
-void rf_lock_queue_on_record(struct rf_core *c, const struct lock_request *r,
-			     struct lock_view *view, const void *record);
+void rf_lock_queue_on_record(struct lock_request *r, struct lock_view *view,
+			     const void *record);
+/* Read the buckets of the local places that have no ticket yet. */
+void rf_lock_queue_submit_reads(struct rf_core *c);
+/* Handle such a read. `record` holds the record of each node, or NULL if it is invalid. */
+void rf_lock_queue_on_read(struct rf_core *c, const struct disk_op *op,
+			   const void *const record[]);
 /* Return true if any host holds or requests the lock. */
 bool rf_lock_queue_is_lock_used(const struct rf_core *c, const struct lock_request *r);
 /* Return true if no earlier waiter is known whose record is unchanged. */

@@ -38,8 +38,9 @@ struct rf_core_lock_request {
 	/* The host already holds `mode`, and one more program wants to share the lock. */
 	bool joins;
 	bool spares_readers; /* Rule EVICT_SHARED does not apply to the lock. */
-	uint64_t
-		waited_ms; /* Time for which the program has waited for other local programs. */
+	/* Time for which the program has waited. It keeps its place after a cancelled request.
+	 */
+	uint64_t waited_ms;
 };
 
 /*

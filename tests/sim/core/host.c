@@ -202,7 +202,7 @@ static void build_core_config(struct sim *w, struct host *h, struct rf_core_conf
 		h->incarnation = rng_next(&w->rng) | 1;
 	cfg->incarnation = h->incarnation;
 	cfg->seed = rng_next(&w->rng);
-	cfg->unix_ns = UNIX_START_NS + w->now;
+	cfg->unix_ns = UNIX_START_NS + w->now + h->wall_clock_lead_ns;
 	cfg->now_ns = h->last_ns = host_clock(w, h);
 	if (h->area != w->area)
 		memset(h->seen_epochs, 0, sizeof(h->seen_epochs));
@@ -425,7 +425,7 @@ void host_event(struct sim *w, struct host *h, struct rf_event *e)
 		now = h->last_ns;
 	h->last_ns = now;
 	e->now_ns = now;
-	e->unix_ns = UNIX_START_NS + w->now;
+	e->unix_ns = UNIX_START_NS + w->now + h->wall_clock_lead_ns;
 	if (h->holder.checkpoint && h->holder.checkpoint->incarnation &&
 	    w->phase == PHASE_FAULTS && rng_ppm(&w->rng, w->mix.restart_ppm))
 		h->kill_at = 1 + (uint32_t)rng_below(&w->rng, 6);

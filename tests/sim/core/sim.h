@@ -262,6 +262,7 @@ struct host {
 	/* The boot clock showed `base_clock_ns` at the simulator time `base`. */
 	uint64_t base, base_clock_ns, last_ns;
 	int64_t drift_ppm;
+	uint64_t wall_clock_lead_ns; /* The wall clock is ahead by this time. */
 	uint32_t priority;
 	bool unplugged;
 	bool is_impaired; /* A random impairment was reported to the core. */

@@ -226,6 +226,13 @@ static void cmd_drift(struct script *s)
 	h->drift_ppm = -(int64_t)number_of(s, next_word(s, "ppm"));
 }
 
+static void cmd_wall_clock(struct script *s)
+{
+	struct host *h = parse_host(s, next_word(s, "a node"));
+
+	h->wall_clock_lead_ns = time_of(s, next_word(s, "a time"));
+}
+
 static void cmd_priority(struct script *s)
 {
 	struct host *h = parse_host(s, next_word(s, "a node"));
@@ -658,6 +665,7 @@ static const struct {
 	{"advance", cmd_advance},
 	{"mark", cmd_mark},
 	{"drift", cmd_drift},
+	{"wall-clock", cmd_wall_clock},
 	{"priority", cmd_priority},
 	{"cut", cmd_cut},
 	{"unplug", cmd_unplug},

@@ -79,6 +79,7 @@ static void cmd_place(struct script *s, struct host *h, uint32_t lock)
 	struct rf_event e = {.kind = RF_EV_LOCK, .lock = parse_request(s)};
 
 	e.lock.sets_place = true;
+	e.lock.id = option_number(s, "id", 0);
 	e.lock.name = pool_lock_name(lock);
 	host_event(s->w, h, &e);
 }
