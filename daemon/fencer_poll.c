@@ -118,6 +118,7 @@ void rf_fencer_poll_on_reply(struct daemon *d, uint32_t volume, const struct rf_
 	is_poll_pending[volume] = false;
 	m->fence_status_overdue &= r->result != RF_FENCE_OK;
 	set_fencer_hung(m, r->result == RF_FENCE_FAILED && r->error == ETIMEDOUT);
+	m->failed_fence_polls = r->result == RF_FENCE_OK ? 0 : m->failed_fence_polls + 1;
 	if (r->result != RF_FENCE_OK)
 		return;
 	rf_hook_dispatch_gate_refused(d, volume, r->refused);

@@ -29,6 +29,8 @@
 #define FORK_SERVER_MIN_FENCERS 8u
 /* The fencer of a pool is replaced if it does not reply for this long. */
 #define HANG_LIMIT_S 15u
+/* The helper process ringfence-start is replaced if it does not reply for this long. */
+#define SPAWN_LIMIT_NS (5000 * RF_MS_NS)
 
 struct rf_fencers {
 	struct daemon *daemon;
@@ -175,7 +177,7 @@ void rf_fencers_replace_hung(struct daemon *d, uint32_t volume, uint64_t interva
 	const struct volume_state *m = &d->volume_state[volume];
 
 	/* A new fencer would not get further during an outage of the storage. */
-	if (!rf_is_pool(m->area_state) || !m->capabilities || m->area_state->is_heartbeat_late)
+	if (!rf_is_pool(m->area_state) || m->area_state->is_heartbeat_late)
 		return;
 	/* Count intervals instead of time, because a pause of the host is no hang. */
 	if (rf_fencer_count_silence(m->fencer) * interval_ns < HANG_LIMIT_S * 1000 * RF_MS_NS)
@@ -287,7 +289,9 @@ static int start_all_fencers(struct daemon *d, const struct rf_fencer_ops *ops)
 
 int rf_fencers_start(struct daemon *d, const struct rf_fencer_ops *ops)
 {
-	static const struct rf_helper_ops helper_ops = {.on_reply = on_spawn_reply};
+	static const struct rf_helper_ops helper_ops = {.on_reply = on_spawn_reply,
+							.timeout_ns = SPAWN_LIMIT_NS,
+							.is_replaced_at_timeout = true};
 	struct rf_fencers *f = d->fencers = calloc(1, sizeof(*f));
 	int code;
 

@@ -123,8 +123,9 @@ static void on_helper_change(void *daemon, const char *name, bool is_running)
 	} else {
 		host_monitor.missing_helpers++;
 		rf_log(RF_LOG_WARNING,
-		       "The helper process %s has exited. The daemon tries to restart it every "
-		       "second.",
+		       "The helper process %s has exited or hangs. The daemon tries to restart "
+		       "it "
+		       "every second.",
 		       name);
 	}
 	update_helper_fault(daemon);

@@ -223,6 +223,19 @@ bool rf_lock_table_is_stored(const struct rf_core *c)
 	return true;
 }
 
+bool rf_core_is_lock_io_hung(const struct rf_core *c)
+{
+	uint8_t hung = rf_resume_lock_disks(c);
+
+	rf_assert(rf_super_is_pool(&c->super));
+	/* A failed write stays allocated until `busy_until_ns`, but it has ended. */
+	for (const struct disk_op *op = c->io.op; op < c->io.op + c->io.op_count; op++)
+		if ((op->purpose == OP_LOCK_WRITE || op->purpose == OP_LOCK_READ) &&
+		    op->timed_out && !op->busy_until_ns)
+			hung |= DISK_BIT(op->disk);
+	return !rf_is_majority(c, (uint8_t)((DISK_BIT(c->disks) - 1) & ~hung));
+}
+
 void rf_lock_table_on_written(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			      const uint8_t *read)
 {

@@ -76,5 +76,7 @@ size_t rf_core_lock_table_bytes(const struct rf_super *super);
  * NULL if the host has not used the bucket under its active lease.
  */
 const void *rf_core_lock_record(const struct rf_core *core, uint32_t bucket);
+/* Return true if overdue I/O of lock records leaves no majority of the disks. */
+bool rf_core_is_lock_io_hung(const struct rf_core *core);
 
 #endif

@@ -16,6 +16,7 @@
 #include "disk_faults.h"
 #include "leaderless.h"
 #include "path_monitor.h"
+#include "pool_readiness.h"
 #include "service_reports.h"
 #include "takeover.h"
 
@@ -579,6 +580,7 @@ static const struct fault_detector {
 	[RF_FAULT_DEVICE_MISSING] = {NULL, has_missing_device, describe_missing_device},
 	[RF_FAULT_LUN_STALLED] = {NULL, has_stalled_lun, describe_stalled_lun},
 	[RF_FAULT_PATH_LOST] = {NULL, has_lost_path, describe_lost_path},
+	[RF_FAULT_LOCKS_BLOCKED] = {NULL, rf_are_locks_blocked, rf_describe_blocked_locks},
 	[RF_FAULT_KEY_MISMATCH] = {has_key_mismatch, NULL, NULL},
 	[RF_FAULT_TIMINGS_TOO_SHORT] = {are_timings_too_short, NULL, NULL},
 	[RF_FAULT_HELPER_DIED] = {has_helper_died, NULL, NULL},

@@ -12,6 +12,8 @@
 
 #define PATH_POLL_NS 2000000000ull
 #define STALL_NS 3000000000ull
+/* While the helper hangs, a host would keep renewing its lease without a path to a LUN. */
+#define HANG_NS 10000000000ull
 /* This interval adds to the failover time of a leader that loses its quorum disks. */
 #define URGENT_POLL_NS (RF_PATH_POLL_MS * RF_MS_NS)
 /* A device without visible paths gets some only if it is replaced, so it is polled rarely. */
@@ -206,7 +208,9 @@ const struct rf_path_state *rf_path_monitor_get(const struct volume_state *m,
 
 int rf_path_monitor_start(struct daemon *d)
 {
-	static const struct rf_helper_ops ops = {.on_reply = on_path_reply};
+	static const struct rf_helper_ops ops = {.on_reply = on_path_reply,
+						 .timeout_ns = HANG_NS,
+						 .is_replaced_at_timeout = true};
 	uint16_t *unused = path_monitor.most_working;
 
 	for (uint32_t key = 0; key < RF_AREAS_MAX + d->config.volumes; key++) {

@@ -47,7 +47,9 @@ struct rf_fencer {
 	bool is_outdated; /* The fencer belongs to another ringfence version. */
 	/* The fencer's entry in the restart checkpoint, or NULL. */
 	struct rf_fencer_checkpoint *checkpoint;
-	bool is_silent; /* The fencer has sent nothing since a request that needs a reply. */
+	/* The fencer is still starting, or has sent nothing since a request that needs a reply.
+	 */
+	bool is_silent;
 	uint32_t silent_checks; /* Calls of rf_fencer_count_silence() since then. */
 	uint32_t pending_max;
 	struct pending_request pending[];
@@ -62,6 +64,7 @@ static struct rf_fencer *allocate_fencer(const struct rf_fencer_ops *ops, uint32
 		f->ops = *ops;
 		f->volume = volume;
 		f->pending_max = pending_max;
+		f->is_silent = true;
 	}
 	return f;
 }
@@ -211,7 +214,7 @@ static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 {
 	bool expected = false;
 
-	f->is_silent = false;
+	f->is_silent = !r->verb && r->id == RF_FENCE_HELLO_ID && r->result == RF_FENCE_BUSY;
 	f->silent_checks = 0;
 	if (!r->verb)
 		r->driver[sizeof(r->driver) - 1] = 0;
@@ -315,7 +318,8 @@ void rf_fencer_adopt(struct rf_fencer *f, int fd, int pidfd)
 		close(f->pidfd);
 	f->pidfd = pidfd;
 	f->fd = fd;
-	f->is_outdated = f->is_silent = false;
+	f->is_outdated = false;
+	f->is_silent = true;
 	f->silent_checks = 0;
 	fcntl(fd, F_SETFL, O_NONBLOCK);
 	rf_fencer_set_checkpoint(f, f->checkpoint);

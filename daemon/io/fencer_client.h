@@ -115,8 +115,9 @@ void rf_fencer_send_hint(struct rf_fencer *fencer, const struct rf_fence_request
  */
 void rf_fencer_shutdown(struct rf_fencer *fencer);
 /*
- * Returns the number of whole intervals between calls in which the fencer has owed a reply and
- * has sent nothing. A flush does not count, because it may take any time.
+ * Returns the number of whole intervals between calls in which the fencer has owed a reply or
+ * the end of its start, and has sent nothing. A flush does not count, because it may take any
+ * time.
  */
 uint32_t rf_fencer_count_silence(struct rf_fencer *fencer);
 /* Kills the fencer without waiting. on_exit follows, even if the process is still blocked. */

@@ -80,7 +80,7 @@ static int send_if_due(struct rf_helper_client *c, struct rf_helper_slot *s, uin
 	}
 	s->state = RF_HELPER_SENT;
 	s->sequence = c->sent++;
-	s->due_ns = c->ops->on_timeout ? now_ns + c->ops->timeout_ns : NEVER;
+	s->due_ns = c->ops->timeout_ns ? now_ns + c->ops->timeout_ns : NEVER;
 	return 0;
 }
 
@@ -89,6 +89,18 @@ static void restart_helper(struct rf_helper_client *c, uint64_t now_ns)
 	c->restart_ns = now_ns + RESTART_DELAY_NS;
 	if (rf_helper_client_start(c, c->name, c->work, c->arg) == 0)
 		notify_helper_observer(c);
+}
+
+static void handle_request_timeout(struct rf_helper_client *c, const struct rf_helper_slot *s)
+{
+	if (!c->ops->is_replaced_at_timeout) {
+		c->ops->on_timeout(c->ctx, &s->request);
+		return;
+	}
+	if (c->process.pid > 0)
+		kill(c->process.pid, SIGKILL);
+	/* A helper in uninterruptible sleep would keep its end of the socket open. */
+	shutdown(c->process.fd, SHUT_RDWR);
 }
 
 static void run_due_work(struct rf_helper_client *c)
@@ -102,7 +114,7 @@ static void run_due_work(struct rf_helper_client *c)
 	for (struct rf_helper_slot *s = c->slot; s && s < c->slot + c->slots; s++) {
 		if (s->state == RF_HELPER_SENT && s->due_ns <= now_ns) {
 			s->due_ns = NEVER;
-			c->ops->on_timeout(c->ctx, &s->request);
+			handle_request_timeout(c, s);
 		}
 		send_if_due(c, s, now_ns);
 	}

@@ -5,8 +5,8 @@
  * - Each request has a key, a small index, and at most one request per key is pending.
  * - The client sends a request when it is due and the socket has space.
  * - The helper answers in order, so a reply belongs to the oldest request that was sent.
- * - A request is never sent twice to one process. After a timeout it stays pending, because
- *   the helper is still working on it.
+ * - A request is never sent twice to one process. After a timeout it stays pending, for the
+ *   helper that is still working on it or for its replacement.
  * - The client allocates no memory. It runs on the event loop after rf_helper_client_attach(),
  *   or in rf_helper_client_poll() while the daemon has no loop.
  * - Only rf_helper_client_poll() and rf_helper_client_stop_and_wait() block.
@@ -40,6 +40,11 @@ struct rf_helper_ops {
 	 */
 	void (*on_timeout)(void *ctx, const struct rf_helper_request *request);
 	uint64_t timeout_ns;
+	/*
+	 * Instead of calling on_timeout, kill the helper. It is then restarted as after an
+	 * exit.
+	 */
+	bool is_replaced_at_timeout;
 };
 
 /*

@@ -167,6 +167,7 @@ E2E_TESTS := \
 	tests/e2e/pool-setup.sh \
 	tests/e2e/pool-hosts.sh \
 	tests/e2e/pool-fencer-hangs.sh \
+	tests/e2e/pool-protected.sh \
 	tests/e2e/pool-keys.sh \
 	tests/e2e/pool-leave.sh \
 	tests/e2e/pool-admission.sh \

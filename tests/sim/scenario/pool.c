@@ -172,11 +172,12 @@ static void expect_lock(struct script *s, struct host *h, uint32_t lock)
 	char text[LINE_BYTES];
 
 	snprintf(text, sizeof(text),
-		 " held=%s result=%s node=%u mode=%s took_ms=%.3f fenced=%u",
+		 " held=%s result=%s node=%u mode=%s took_ms=%.3f fenced=%u io_hung=%u",
 		 mode_names[use->held],
 		 use->is_pending ? "pending" : pool_result_name(use->reply.result),
 		 use->reply.node, mode_names[use->reply.mode], (double)took_ns / 1e6,
-		 pool_is_fenced(s->w, h));
+		 pool_is_fenced(s->w, h),
+		 h->alive && rf_core_is_lock_io_hung(rf_node_core(h->node)));
 	if (s->transcript)
 		fprintf(s->transcript, "              lock:%s\n", text);
 	pattern_fields(s, "the lock", text);

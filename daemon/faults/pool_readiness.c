@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Checks what the locks of a pool need beyond a renewed lease. See pool_readiness.h. A hung
+ * fencer and a lost or stalled disk have faults of their own.
+ */
+#include <stdio.h>
+
+#include "daemon/control/server.h"
+#include "daemon/node/daemon.h"
+#include "faults.h"
+#include "path_monitor.h"
+#include "pool_readiness.h"
+
+/* A single status request also fails if an eviction has delayed the fencer's last check. */
+#define FAILED_POLLS_MIN 2u
+
+static bool is_array_silent(const struct volume_state *m)
+{
+	const struct rf_path_state *luns = rf_path_monitor_get(m, RF_LUN_DATA);
+
+	return m->failed_fence_polls >= FAILED_POLLS_MIN && !luns->stalled_lun &&
+	       !luns->unreachable_devices;
+}
+
+/* Return the cause and its remedy, or NULL if nothing blocks the locks. */
+static const char *find_blocking_cause(const struct volume_state *m)
+{
+	const struct area_state *p = m->area_state;
+
+	if (!rf_is_pool(p) || m->role != RF_ROLE_ACTIVE || p->is_heartbeat_late)
+		return NULL;
+	if (rf_core_is_lock_io_hung(rf_node_core(p->node)))
+		return "I/O of a lock record hangs, so this host cannot acquire or release "
+		       "some "
+		       "locks. Check the quorum disks and their paths.";
+	if (is_array_silent(m))
+		return "A LUN does not answer reservation commands, so this host cannot evict "
+		       "another host. Check the paths and the log of the array.";
+	if (rf_control_is_full(p->daemon->control))
+		return "ringfenced has reached its limit of clients, so no further program can "
+		       "get a lock. Stop some of the programs that `ringfence locks` lists.";
+	return NULL;
+}
+
+bool rf_are_locks_blocked(const struct volume_state *m)
+{
+	return find_blocking_cause(m);
+}
+
+void rf_describe_blocked_locks(struct rf_fault_report *r, const struct volume_state *m)
+{
+	snprintf(r->text, sizeof(r->text), "%s", find_blocking_cause(m) ?: "");
+}
