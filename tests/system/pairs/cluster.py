@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from devices import Keeper
-from fabric import DISKS, LUNS, QUORUM, SCRATCH, Array, Switch
+from fabric import ADDED_LUN, LUNS, QUORUM, REMOVED_LUN, SCRATCH, Array, Switch
 from host import DiskPath, StorageHost
 from lun import LIBRARIES
 
@@ -24,6 +24,7 @@ TICK = 0.25
 PROGRESS_TIMEOUT = 45  # Anything that must happen in bounded time happens within this time.
 COMMAND_TIMEOUT = 150
 MEMBERS = 3  # The pool has one more node ID, for a host that joins.
+CLOCK_STEP = 3600  # See tests/lib/clockshift.c.
 FINAL_EXIT_CODES = (64, 65, 77, 78, 107)  # See RestartPreventExitStatus in ringfenced.service.
 
 # The last command keeps the namespaces of the host.
@@ -78,7 +79,7 @@ class Host:
     def __init__(self, cluster: "Cluster", node: int) -> None:
         self.cluster, self.node = cluster, node
         self.storage = StorageHost(cluster.array.server, SCRATCH / str(self), node)
-        self.paths = {disk: DiskPath(self.storage, cluster.array.luns[disk]) for disk in DISKS}
+        self.paths = {disk: DiskPath(self.storage, lun) for disk, lun in cluster.array.luns.items()}
         self.environment = {**os.environ, "LD_PRELOAD": str(LIBRARIES / "rf-array-host.so"),
                             "RF_LAB_HOST": str(self.storage.directory)}
         self.config = cluster.directory / f"{self}.conf"
@@ -92,7 +93,10 @@ class Host:
         self.is_exit_expected = False
         self.is_dismissed = False  # An administrator has tried to stop or fence the host, and has not restarted it.
         self.is_fenced = False
-        self.has_spare_lun = False
+        self.is_retired = False
+        # The list of LUNs that the host has declared lies between these two sets.
+        self.certain_luns = self.paths.keys() - {QUORUM, ADDED_LUN}
+        self.possible_luns = set(self.certain_luns)
 
     def __str__(self) -> str:
         return f"host{self.node}"
@@ -121,7 +125,7 @@ class Host:
             "[network]", f"interface = {port}", "multicast = 239.255.74.11",
             "[auth]", f"key-file = {directory}/key",
             "[restart]", "after-crash = yes",
-            "[pool pool0]", *(f"device = {directory}/{lun}" for lun in LUNS),
+            "[pool pool0]", *(f"device = {directory}/{lun}" for lun in sorted(self.certain_luns)),
             f"area = {directory}/{QUORUM}", "fence = reservation", ""]))
 
     def spawn(self, *command: str, **options: Any) -> subprocess.Popen[bytes]:
@@ -177,7 +181,8 @@ class Host:
         events = re.findall(rb"([-0-9T:.]{23}Z) info (restarting|resumed|joined) node=", log)
         if not events or events[-1][1] == b"restarting":
             return time.monotonic()
-        return time.monotonic() - (time.time() - datetime.fromisoformat(events[-1][0].decode()).timestamp())
+        age = time.time() - datetime.fromisoformat(events[-1][0].decode()).timestamp()
+        return time.monotonic() - age % CLOCK_STEP
 
     def signal_daemon(self, number: int) -> int:
         """Returns the process ID of the daemon."""
@@ -188,22 +193,33 @@ class Host:
         send_signal(self.daemon_pid, number)
         return self.daemon_pid
 
-    def kill_processes(self, program: str = "") -> None:
-        """Kills the processes of this host that run `program`, or all of them. /proc shows only this lab."""
-        namespace = os.readlink(f"/proc/{self.init_pid}/ns/net")
-        victims = [self.daemon_pid] if self.daemon_pid else []  # A new daemon can still be running nsenter.
-        self.is_exit_expected = True
+    def list_processes(self, program: str = "") -> list[int]:
+        """Returns the processes of this host that run `program`, or all of them. /proc shows only this lab."""
+        namespace, pids = os.readlink(f"/proc/{self.init_pid}/ns/net"), []
         for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
             with contextlib.suppress(OSError):
                 if os.readlink(f"/proc/{pid}/ns/net") == namespace and pid != self.init_pid and \
                         os.readlink(f"/proc/{pid}/exe").endswith(program):
-                    victims.append(pid)
+                    pids.append(pid)
+        return pids
+
+    def kill_processes(self, program: str = "") -> None:
+        victims = [self.daemon_pid] if self.daemon_pid else []  # A new daemon can still be running nsenter.
+        victims += self.list_processes(program)
+        self.is_exit_expected = True
         for number in (signal.SIGSTOP, signal.SIGKILL):  # No process may react to the exit of another.
             for pid in reversed(victims):
                 send_signal(pid, number)
 
     def list_registered_luns(self) -> set[str]:
-        return {lun for lun in DISKS[1:] if self.paths[lun].lun.get_key(self.paths[lun].nexus)}
+        """Omits the LUN that is to be removed, because the keys on it stay."""
+        return {lun for lun, path in self.paths.items() if lun not in (QUORUM, REMOVED_LUN) and
+                path.lun.get_key(path.nexus)}
+
+    def can_evict(self, other: "Host") -> bool:
+        """Returns True if nothing that the manual names prevents this host from evicting a failed one."""
+        return (not self.has_hung_lun and not self.cluster.may_be_in_maintenance and
+                other.possible_luns <= self.certain_luns and len(self.possible_luns - other.certain_luns) <= 1)
 
     @property
     def reads_quorum(self) -> bool:
@@ -223,12 +239,15 @@ class Host:
 
 
 class Cluster:
-    def __init__(self, directory: Path, host_count: int, keeper: Keeper) -> None:
+    def __init__(self, directory: Path, host_count: int, extra_luns: list[str], keeper: Keeper) -> None:
         self.directory = directory
-        self.array = Array(directory, keeper, self.note, self.report)
+        self.array = Array(directory, [QUORUM, *LUNS, *extra_luns], keeper, self.note, self.report)
         self.switch = Switch(range(1, host_count + 1))
         self.hosts = [Host(self, node) for node in self.switch.ports]
         self.leases = {LEASE}  # Holds both lease times while a change may be in progress.
+        self.may_be_in_maintenance = False
+        self.is_in_maintenance = False  # All hosts have applied the mode, and none had failed before.
+        self.mailbox_lock = asyncio.Lock()  # `ringfence fence` and `ringfence maintenance` must not overlap.
         self.lock_records_offset = 0
         self.signalled_at = 0.0  # A daemon was last signalled at this time.
         self.violations: dict[str, str] = {}  # Holds the first violation that each oracle has found.

@@ -4,12 +4,16 @@ import asyncio
 import json
 import random
 import signal
+import subprocess
 import time
 from collections.abc import Callable, Sequence
+from pathlib import Path
 
-from cluster import LEASE, MEMBERS, PROGRESS_TIMEOUT, Failure, Host, read_process_state, wait_until
-from fabric import LUNS, QUORUM, SPARE_LUN
+from cluster import (CLOCK_STEP, LEASE, MEMBERS, PROGRESS_TIMEOUT, Failure, Host, read_process_state, send_signal,
+                     wait_for_exit, wait_until)
+from fabric import ADDED_LUN, LUNS, QUORUM, REMOVED_LUN
 from host import Link
+from lun import LIBRARIES
 from workload import Workload
 
 SCOPES = {"one": 1, "two": 2, "all": MEMBERS + 1}
@@ -18,11 +22,12 @@ LONGER_LEASE = 2 * LEASE
 
 
 class Event:
-    """A pair calls prepare(), begin(), repair() and finish() of both of its events."""
+    """A lab calls prepare(), begin(), repair() and finish() of each of its events."""
 
     needs_client = False  # The event must begin while its client is still running.
     needs_daemon = False  # Two such events cannot have the same victim.
-    is_brief = False  # The event begins second, because it would otherwise be over before the other begins.
+    is_brief = False  # The event begins last, because it would otherwise be over before another begins.
+    extra_luns: tuple[str, ...] = ()
 
     def __init__(self, name: str, workload: Workload, hosts: list[Host], rng: random.Random) -> None:
         self.name, self.workload, self.cluster, self.rng = name, workload, workload.cluster, rng
@@ -33,7 +38,7 @@ class Event:
         """Starts the clients that the event needs."""
 
     async def begin(self) -> None:
-        """Injects the fault or runs the operation. The other event can delay the return until its repair."""
+        """Injects the fault or runs the operation. Another event can delay the return until its repair."""
 
     async def repair(self) -> None:
         """Removes the fault."""
@@ -254,6 +259,61 @@ class DaemonShutdown(DaemonOutage):
         await super().repair()
 
 
+class ProcessHang(Event):
+    """Suspends the fencer, or all other helper processes of the daemon."""
+
+    async def begin(self) -> None:
+        program = "ringfence-fencer" if self.name.startswith("fencer") else "ringfenced"
+        self.pids = [pid for host in self.victims for pid in host.list_processes(program) if pid != host.daemon_pid]
+        for pid in self.pids:
+            send_signal(pid, signal.SIGSTOP)
+        await self.expect("a process stops", lambda: any(read_process_state(pid) == "T" for pid in self.pids))
+
+    async def repair(self) -> None:
+        for pid in self.pids:
+            send_signal(pid, signal.SIGCONT)
+
+
+class ClockStep(Event):
+    """Steps the wall clocks of all hosts back and forth, while a queue forms behind a holder on the victim."""
+
+    def __init__(self, name: str, workload: Workload, hosts: list[Host], rng: random.Random) -> None:
+        super().__init__(name, workload, hosts, rng)
+        for host in self.cluster.hosts:
+            host.environment["LD_PRELOAD"] += f" {LIBRARIES}/rf-clockshift.so"
+            host.environment["RF_CLOCKSHIFT"] = str(host.storage.directory / "clock-is-ahead")
+        self.set_clocks([self.bystander])
+
+    def set_clocks(self, ahead: list[Host]) -> None:
+        self.cluster.note(f"the wall clock is ahead on: {' '.join(map(str, ahead))}")
+        for host in self.cluster.hosts:
+            file = Path(host.environment["RF_CLOCKSHIFT"])
+            file.unlink(missing_ok=True)
+            if host in ahead:
+                file.touch()
+
+    async def prepare(self) -> None:
+        self.holder = await self.workload.hold(self.victim, self.name, "exclusive")
+        self.workload.request(self.bystander, self.name, "exclusive", 0.5)
+        date = self.bystander.spawn("date", "+%s", stdout=subprocess.PIPE)
+        await wait_for_exit(date)
+        if float(date.communicate()[0]) < time.time() + CLOCK_STEP / 2:
+            raise Failure("no-effect", f"the wall clock of {self.bystander} is not ahead")
+
+    async def begin(self) -> None:
+        for step in range(4):
+            self.set_clocks(self.rng.sample(self.cluster.hosts, self.rng.randint(1, 2)))
+            await asyncio.sleep(3.5)
+            if step == 1 and self.victim.is_member:
+                self.workload.request(self.victim, self.name, "exclusive", 0.5)
+
+    async def repair(self) -> None:
+        self.holder.release()
+
+    async def finish(self) -> None:
+        self.set_clocks([])
+
+
 # ---- operations ----
 
 class Operation(Event):
@@ -267,11 +327,15 @@ class Operation(Event):
 
     async def administer(self, host: Host, *arguments: str) -> bool:
         if not host.is_member or host.is_dismissed:
-            host = next(other for other in self.cluster.members if not other.is_dismissed)
+            host = min(self.cluster.members, key=lambda other: other.is_dismissed)
         status, self.error = await host.administer(*arguments)
         if status and host.is_member and (status < 0 or not self.error):
             raise Failure("operation", f"{self.name} exited with {status} and no explanation")
         return not status
+
+    async def fence_victim(self) -> bool:
+        async with self.cluster.mailbox_lock:
+            return await self.administer(self.bystander, "fence", str(self.victim.node), "--wait")
 
     async def begin(self) -> None:
         self.is_done = await self.attempt()
@@ -305,17 +369,27 @@ class Change(Operation):
         raise Failure("no-effect", "the daemon does not use the new lease time")
 
 
-class LunAdd(Operation):
+class LunOperation(Operation):
+    async def change_list(self, host: Host, lun: str, adds: bool) -> bool:
+        """Runs the step of `ringfence change` for one host."""
+        (host.possible_luns.add if adds else host.certain_luns.discard)(lun)
+        had_daemon = host.can_renew and not host.is_dismissed
+        status, self.error = await host.administer("change", "--local", "--device-add" if adds else "--device-remove",
+                                                   f"{self.cluster.directory}/{lun}")
+        if not status and had_daemon and host.can_renew:
+            (host.certain_luns.add if adds else host.possible_luns.discard)(lun)
+        return not status
+
+
+class LunAdd(LunOperation):
     """Adds a LUN on one host after another. The last host follows after the repair, as after an interruption."""
+
+    extra_luns = (ADDED_LUN,)
 
     async def add_on(self, hosts: list[Host]) -> bool:
         for host in hosts:
-            if host.is_member:
-                host.has_spare_lun = True
-                status, self.error = await host.administer("change", "--local", "--device-add",
-                                                           f"{self.cluster.directory}/{SPARE_LUN}")
-                if status:
-                    return False
+            if host.is_member and not await self.change_list(host, ADDED_LUN, True):
+                return False
         return True
 
     async def begin(self) -> None:
@@ -325,12 +399,58 @@ class LunAdd(Operation):
         return await self.add_on(self.cluster.members)
 
 
+class LunRemove(LunOperation):
+    """Takes the steps of `ringfence change --device-remove`, which adds the LUN again if a host fails."""
+
+    extra_luns = (REMOVED_LUN,)
+
+    async def begin(self) -> None:
+        await self.attempt()  # A host can still join with the longer list, so the repair is followed by another run.
+
+    async def attempt(self) -> bool:
+        hosts = [host for host in self.cluster.hosts if host.is_member or (host.outages and not host.is_retired)]
+        hosts.sort(key=lambda host: host is not self.victim)
+        for host in hosts:
+            status, self.error = await host.administer("change", "--local", "--dry-run", "--device-remove",
+                                                       f"{self.cluster.directory}/{REMOVED_LUN}")
+            if status:
+                return False
+        for index, host in enumerate(hosts):
+            if not host.is_member or not await self.change_list(host, REMOVED_LUN, False):
+                for changed in reversed(hosts[:index]):
+                    await self.change_list(changed, REMOVED_LUN, True)
+                return False
+        return True
+
+
+class Maintenance(Operation):
+    """Keeps maintenance mode on until the other faults have been repaired."""
+
+    setting: tuple[str, ...] = ("on", "--for", "12h", "--reason", "test")
+
+    async def attempt(self) -> bool:
+        async with self.cluster.mailbox_lock:
+            self.cluster.may_be_in_maintenance = True
+            return await self.administer(self.bystander, "maintenance", *self.setting)
+
+    async def begin(self) -> None:
+        await super().begin()
+        self.cluster.is_in_maintenance = self.is_done and all(host.can_renew for host in self.cluster.members)
+
+    async def finish(self) -> None:
+        await super().finish()
+        self.setting, self.is_done, self.cluster.is_in_maintenance = ("off",), False, False
+        await super().begin()
+        await super().finish()
+        self.cluster.may_be_in_maintenance = False
+
+
 class Fence(Operation):
     needs_daemon = True
 
     async def attempt(self) -> bool:
         self.victim.is_dismissed = True
-        if not await self.administer(self.bystander, "fence", str(self.victim.node), "--wait"):
+        if not await self.fence_victim():
             return False
         if luns := self.victim.list_registered_luns():
             self.cluster.report("keys", f"{self.victim} has a key on {min(luns)} after `ringfence fence --wait`")
@@ -360,9 +480,9 @@ class Retire(Operation):
         await super().begin()
 
     async def attempt(self) -> bool:
-        node = str(self.victim.node)
-        return (await self.administer(self.bystander, "fence", node, "--wait") and
-                await self.administer(self.bystander, "retire", node, "--force", "--yes"))
+        self.victim.is_retired = await self.fence_victim() and await self.administer(
+            self.bystander, "retire", str(self.victim.node), "--force", "--yes")
+        return self.victim.is_retired
 
 
 class Join(Event):
@@ -388,8 +508,14 @@ EVENTS: dict[str, type[Event]] = {
     "daemon-shutdown": DaemonShutdown,
     "daemon-down-one": DaemonOutage,
     "daemon-down-all": DaemonOutage,
+    "fencer-hang-one": ProcessHang,
+    "fencer-hang-all": ProcessHang,
+    "helper-hang-all": ProcessHang,
+    "clock-step": ClockStep,
     "change": Change,
     "lun-add": LunAdd,
+    "lun-remove": LunRemove,
+    "maintenance": Maintenance,
     "fence": Fence,
     "retire": Retire,
     "join": Join,

@@ -18,19 +18,18 @@ from lun import Judge, Lun
 
 QUORUM = "quorum"
 LUNS = ("lun1", "lun2")
-SPARE_LUN = "lun3"
-DISKS = (QUORUM, *LUNS, SPARE_LUN)
+ADDED_LUN, REMOVED_LUN = "lun3", "lun4"
 SCRATCH = Path("/dev/shm")  # Each lab has its own, which all of its hosts can see.
 
 TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x2, 0x1000  # These values are from <linux/if_tun.h>.
 
 
 class Array:
-    def __init__(self, directory: Path, keeper: Keeper, note: Callable[[str], None],
+    def __init__(self, directory: Path, disks: list[str], keeper: Keeper, note: Callable[[str], None],
                  report: Callable[[str, str], None]) -> None:
         self.server = DeviceServer(SCRATCH / "array", keeper)
-        self.luns = {disk: Lun(disk, Judge(True, report), note) for disk in DISKS}
-        for disk in DISKS:
+        self.luns = {disk: Lun(disk, Judge(True, report), note) for disk in disks}
+        for disk in disks:
             (directory / disk).symlink_to(f"/run/{disk}")
 
 

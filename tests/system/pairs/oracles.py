@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Checks the four guarantees of ringfence-pools(7), which the names of the oracles cite as G1 to G4.
 
-No oracle depends on which pair is running. They compare the reports of the clients and the keys at the array with
+No oracle depends on which events are running. They compare the reports of the clients and the keys at the array with
 the actual state of each host.
 """
 import asyncio
@@ -139,6 +139,8 @@ class Oracles:
             record.evicted_at = time.monotonic()
             if not record.may_be_evicted:
                 self.report("G2-evicted", f"{host} lost its key although it was alive")
+            elif self.cluster.is_in_maintenance and self.cluster.leases == {LEASE} and not record.was_dismissed:
+                self.report("G2-evicted", f"{host} lost its key in maintenance mode")
         record.has_keys = has_keys
 
     def check_event(self, client: Client, event: str, text: str) -> None:
@@ -163,9 +165,9 @@ class Oracles:
             return False
         if not host.can_renew or (host.is_dismissed and other.state != "ended"):
             # The host may have been granted the lock, and only an eviction releases it.
-            return waiter.host.has_hung_lun or host.has_spare_lun > waiter.host.has_spare_lun or host.can_renew
+            return host.can_renew or not waiter.host.can_evict(host)
         if not self.records[host].has_keys:
-            return waiter.host.has_hung_lun
+            return not waiter.host.can_evict(host)
         if other.kind == "guest" and other.granted_at and host.has_hung_lun:
             return True
         # A job's release waits if anything wrote to the hung LUN meanwhile (ringfence-pools(7)), as a new guest does.
@@ -228,7 +230,7 @@ class Oracles:
             self.report("corruption", f"`ringfence verify` exited with {status}: {output}")
         for host in self.cluster.hosts:
             luns = host.list_registered_luns()
-            if len(luns) != (len(LUNS) + host.has_spare_lun if host.is_member else 0):
+            if luns != (host.possible_luns if host.is_member else set()):
                 self.report("keys", f"{host} has keys on {sorted(luns)} at the end")
             # "Unreadable" is correct after a read error, but not after a stall.
             exception = "(?!.*unreadable)" if self.records[host].had_read_errors else ""

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs one pair of events in a lab of its own."""
+"""Runs one pair or triple of events in a lab of its own."""
 import asyncio
+import itertools
 import json
 import random
 import time
@@ -12,35 +13,39 @@ from events import EVENTS, Change, DaemonRestart, Event
 from oracles import RENEWAL_TIMEOUT, Oracles
 from workload import Workload
 
-OVERLAP = RENEWAL_TIMEOUT + 6  # Both events last at least this long, which exceeds the timeouts for an eviction.
+OVERLAP = RENEWAL_TIMEOUT + 6  # All events last at least this long, which exceeds the timeouts for an eviction.
 
 
 def plan_events(names: list[str], workload: Workload, rng: random.Random) -> list[Event]:
-    """Chooses the victims and the order. Most pairs have the same victim for both events."""
+    """Chooses the victims and the order. Most events have the same victim as the first."""
     hosts = rng.sample(workload.cluster.hosts[:MEMBERS], MEMBERS)
     rng.shuffle(names)
     names.sort(key=lambda name: (name == "daemon-down-all", EVENTS[name].is_brief))
-    first, second = (EVENTS[name] for name in names)
-    if first.needs_daemon and second.needs_client:
-        names.reverse()
-    shift = rng.choice((1, 2) if first.needs_daemon and second.needs_daemon else (0, 0, 0, 0, 1, 2))
-    return [EVENTS[names[0]](names[0], workload, hosts, rng),
-            EVENTS[names[1]](names[1], workload, hosts[shift:] + hosts[:shift], rng)]
+    if any(EVENTS[name].needs_daemon for name in names):
+        names.sort(key=lambda name: not EVENTS[name].needs_client)
+    events: list[Event] = []
+    for name in names:
+        taken = [event.victim for event in events if event.needs_daemon and EVENTS[name].needs_daemon]
+        shift = rng.choice([n for n in (0, 0, 0, 0, 1, 2) if hosts[n] not in taken]) if events else 0
+        events.append(EVENTS[name](name, workload, hosts[shift:] + hosts[:shift], rng))
+    return events
 
 
-async def begin_events(first: Event, second: Event, rng: random.Random) -> list[asyncio.Task[None]]:
+async def begin_events(events: list[Event], rng: random.Random) -> list[asyncio.Task[None]]:
     def begin(event: Event) -> asyncio.Task[None]:
         event.cluster.note(f"BEGIN {event.name}: victims {' '.join(map(str, event.victims))}")
         return event.cluster.start_task(event.begin())
 
-    task = begin(first)
-    if first.needs_client or (first.needs_daemon and second.needs_daemon):
-        await asyncio.wait([task], timeout=2)
-    elif not isinstance(first, Change):
-        await asyncio.sleep(rng.uniform(0, 2))
-    elif not isinstance(second, DaemonRestart):  # The second event meets any stage of the change, or its result.
-        await asyncio.wait([task], timeout=rng.uniform(0, rng.choice((5, 30))))
-    return [task, begin(second)]
+    tasks = [begin(events[0])]
+    for previous, event in itertools.pairwise(events):
+        if previous.needs_client or (previous.needs_daemon and event.needs_daemon):
+            await asyncio.wait(tasks[-1:], timeout=2)
+        elif not isinstance(previous, Change):
+            await asyncio.sleep(rng.uniform(0, 2))
+        elif not isinstance(event, DaemonRestart):  # The event meets any stage of the change, or its result.
+            await asyncio.wait(tasks[-1:], timeout=rng.uniform(0, rng.choice((5, 30))))
+        tasks.append(begin(event))
+    return tasks
 
 
 async def run_phases(names: list[str], oracles: Oracles, rng: random.Random) -> None:
@@ -51,7 +56,7 @@ async def run_phases(names: list[str], oracles: Oracles, rng: random.Random) -> 
     hosts = sorted(cluster.members, key=lambda host: host is not events[0].victim)
     await asyncio.gather(workload.start(hosts), *(event.prepare() for event in events))
 
-    tasks = await begin_events(events[0], events[1], rng)
+    tasks = await begin_events(events, rng)
     await asyncio.sleep(OVERLAP - 6)
     since = time.monotonic()
     for host in filter(oracles.is_working, cluster.members):
@@ -59,10 +64,10 @@ async def run_phases(names: list[str], oracles: Oracles, rng: random.Random) -> 
     await asyncio.sleep(6)
     await oracles.await_progress("during the faults", since)
 
-    for event, pause in zip(rng.sample(events, 2), (rng.choice((0, SUSPECT + 2)), 0)):
+    for index, event in enumerate(rng.sample(events, len(events))):
+        await asyncio.sleep(rng.choice((0, SUSPECT + 2)) if index else 0)
         cluster.note(f"REPAIR {event.name}")
         await event.repair()
-        await asyncio.sleep(pause)
 
     async def finish(event: Event, task: asyncio.Task[None]) -> None:
         await task
@@ -83,7 +88,8 @@ async def run_phases(names: list[str], oracles: Oracles, rng: random.Random) -> 
 async def run_pair(pair: str, seed: int, directory: Path, keeper: Keeper) -> None:
     """Writes the outcome to result.json. The file is missing if the test itself has failed."""
     names = pair.split("+")
-    cluster = Cluster(directory, MEMBERS + ("join" in names), keeper)
+    extra_luns = [lun for name in names for lun in EVENTS[name].extra_luns]
+    cluster = Cluster(directory, MEMBERS + ("join" in names), extra_luns, keeper)
     oracles = Oracles(Workload(cluster))
     await cluster.start_task(run_phases(names, oracles, random.Random(f"{pair} {seed}")))
     for task in cluster.tasks:
