@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "daemon/control/server.h"
+#include "daemon/lib/format/timing.h"
 #include "daemon/node/daemon.h"
 #include "faults.h"
 #include "path_monitor.h"
@@ -13,18 +14,24 @@
 
 /* A single status request also fails if an eviction has delayed the fencer's last check. */
 #define FAILED_POLLS_MIN 2u
+/* A writeback may take this long, in addition to the maximum in-flight time of each LUN. */
+#define WRITEBACK_MS 15000ull
 
-static bool is_array_silent(const struct volume_state *m)
+static bool is_writeback_overdue(const struct volume_state *m)
 {
-	const struct rf_path_state *luns = rf_path_monitor_get(m, RF_LUN_DATA);
+	const struct area_state *p = m->area_state;
+	const uint64_t inflight_ms = p->area.super.timing.inflight_ms;
 
-	return m->failed_fence_polls >= FAILED_POLLS_MIN && !luns->stalled_lun &&
-	       !luns->unreachable_devices;
+	return p->writeback_since_ns &&
+	       rf_loop_clock_ns() - p->writeback_since_ns >
+		       (WRITEBACK_MS + rf_config_of(m)->devices * inflight_ms) * RF_MS_NS;
 }
 
 /* Return the cause and its remedy, or NULL if nothing blocks the locks. */
 static const char *find_blocking_cause(const struct volume_state *m)
 {
+	const struct rf_path_state *luns = rf_path_monitor_get(m, RF_LUN_DATA);
+	const bool has_luns = !luns->stalled_lun && !luns->unreachable_devices;
 	const struct area_state *p = m->area_state;
 
 	if (!rf_is_pool(p) || m->role != RF_ROLE_ACTIVE || p->is_heartbeat_late)
@@ -33,9 +40,12 @@ static const char *find_blocking_cause(const struct volume_state *m)
 		return "I/O of a lock record hangs, so this host cannot acquire or release "
 		       "some "
 		       "locks. Check the quorum disks and their paths.";
-	if (is_array_silent(m))
+	if (has_luns && m->failed_fence_polls >= FAILED_POLLS_MIN)
 		return "A LUN does not answer reservation commands, so this host cannot evict "
 		       "another host. Check the paths and the log of the array.";
+	if (has_luns && is_writeback_overdue(m))
+		return "The writeback of the page cache does not end, so this host cannot "
+		       "release some locks. Check the LUNs and the processes ringfence-cache.";
 	if (rf_control_is_full(p->daemon->control))
 		return "ringfenced has reached its limit of clients, so no further program can "
 		       "get a lock. Stop some of the programs that `ringfence locks` lists.";

@@ -47,6 +47,20 @@ static void retry_later(struct rf_locks *l, struct rf_guard *g)
 	schedule_guard_check(l);
 }
 
+/* Publishes the start of the oldest unfinished work, from which the status derives a fault. */
+static void set_guard_busy(struct rf_locks *l, struct rf_guard *g, bool is_busy)
+{
+	uint64_t oldest_ns = 0;
+
+	if (is_busy == !!g->busy_ns)
+		return;
+	g->busy_ns = is_busy ? rf_loop_clock_ns() : 0;
+	for (g = l->guards.guard; g < l->guards.guard + RF_CONTROL_SLOTS; g++)
+		if (g->busy_ns && (!oldest_ns || g->busy_ns < oldest_ns))
+			oldest_ns = g->busy_ns;
+	l->area->writeback_since_ns = oldest_ns;
+}
+
 /* Logs only the first of a series of failures. */
 static void log_guard_failure(const struct rf_locks *l, struct rf_guard *g, const char *text)
 {
@@ -83,6 +97,8 @@ static void disconnect_guard(struct rf_locks *l, struct rf_guard *g)
 	g->fd = -1;
 	g->pid = g->work = g->client = 0;
 	g->started_ns = 0;
+	if (!g->is_closing)
+		set_guard_busy(l, g, false);
 }
 
 static void finish_lock_work(struct rf_locks *l, struct rf_guard *g, uint32_t client,
@@ -136,6 +152,7 @@ static void on_guard_reply(struct rf_locks *l, struct rf_guard *g,
 	g->has_logged &= r->error != 0;
 	if (r->error == EBUSY || (r->error && g->is_closing))
 		retry_later(l, g);
+	set_guard_busy(l, g, g->is_closing && r->error && r->error != EBUSY);
 	g->work = g->client = 0;
 	rf_locks_wake(l);
 }
@@ -246,6 +263,7 @@ static bool start_guard_work(struct rf_locks *l, struct rf_guard *g, uint32_t wo
 	if (!rc) {
 		g->work = work;
 		g->is_error_seen = false;
+		set_guard_busy(l, g, true);
 		return true;
 	}
 	snprintf(text, sizeof(text), "Failed to start the process " RF_GUARD_NAME ": %s.",
@@ -404,5 +422,6 @@ void rf_guards_close(struct rf_locks *l, uint32_t slot)
 	if (g->fd >= 0 || (has_job && !connect_guard(l, g)))
 		send_guard_request(l, g, RF_GUARD_EXIT, false, -1);
 	disconnect_guard(l, g);
+	set_guard_busy(l, g, false);
 	*g = (struct rf_guard){.fd = -1};
 }

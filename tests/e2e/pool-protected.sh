@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Checks that a pool is not protected while a host that renews its lease could not evict another host or grant a
-# lock, and that a hung path monitor does not hide the loss of a LUN.
+# Checks that a pool is not protected while a host that renews its lease could not evict another host, or
+# grant or release a lock, and that a hung path monitor does not hide the loss of a LUN.
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use array
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
@@ -10,10 +10,11 @@ lab_use array
 await_cause() {
 	local i
 	for i in 1 2; do
-		must 30 "node $i has the protection cause $1" lab_status_is $i ".volumes[0].protection_cause == $1"
+		must 60 "node $i has the protection cause $1" lab_status_is $i ".volumes[0].protection_cause == $1"
 	done
 }
 
+lab_require_built rf-lock-client
 lab_begin_pool 2 --lease 5s --in-flight 5s --suspect 2s --isolation 4s
 lab_use_array 1 2
 lab_start_pool 1 2
@@ -28,7 +29,7 @@ await_cause null
 
 say "Node 1 gets more clients than it admits."
 clients=()
-for ((n = 0; n < 300; n++)); do
+for ((n = 0; n < 330; n++)); do
 	"$LAB_BIN/ringfence" --socket "$(lab_socket 1)" events --follow >/dev/null 2>&1 &
 	clients+=($!)
 done
@@ -38,6 +39,17 @@ expect_exit 75 tool 1 lock -n "$LAB_POOL" free -- true
 kill "${clients[@]}" 2>/dev/null
 await_cause null
 expect_exit 0 tool 1 lock -n "$LAB_POOL" free -- true
+
+say "The writeback for a killed holder hangs."
+client_start killed 1
+client_expect killed "set written $EXCLUSIVE $BUFFERED"
+guard=$(pgrep --newest --exact --ns "${LAB_DAEMON[1]}" --nslist net ringfence-cache)
+kill -STOP "$guard"
+client_kill killed
+await_cause '"locks-blocked"'
+kill -CONT "$guard"
+expect_exit 0 tool 2 lock -w 60 "$LAB_POOL" written -- true
+await_cause null
 
 say "Node 1 loses the LUN while its path monitor hangs."
 hold_lock 1 disk
