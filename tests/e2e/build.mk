@@ -184,6 +184,7 @@ E2E_TESTS := \
 	tests/e2e/eviction-fails.sh \
 	tests/e2e/takeover-fails.sh \
 	tests/e2e/lock-command.sh \
+	tests/e2e/lock-order.sh \
 	tests/e2e/lock-sessions.sh \
 	tests/e2e/lock-busy.sh \
 	tests/e2e/lock-cache.sh \
