@@ -7,6 +7,7 @@
 #include "daemon/faults/cluster_view.h"
 #include "daemon/faults/faults.h"
 #include "daemon/faults/fence_mismatch.h"
+#include "daemon/faults/pool_readiness.h"
 #include "daemon/hooks/dispatch.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/storage/timing_monitor.h"
@@ -118,7 +119,7 @@ void rf_fencer_poll_on_reply(struct daemon *d, uint32_t volume, const struct rf_
 	is_poll_pending[volume] = false;
 	m->fence_status_overdue &= r->result != RF_FENCE_OK;
 	set_fencer_hung(m, r->result == RF_FENCE_FAILED && r->error == ETIMEDOUT);
-	m->failed_fence_polls = r->result == RF_FENCE_OK ? 0 : m->failed_fence_polls + 1;
+	rf_pool_readiness_on_poll(m, r->result != RF_FENCE_OK && !m->is_fencer_hung);
 	if (r->result != RF_FENCE_OK)
 		return;
 	rf_hook_dispatch_gate_refused(d, volume, r->refused);

@@ -12,8 +12,12 @@
 
 #define PATH_POLL_NS 2000000000ull
 #define STALL_NS 3000000000ull
-/* While the helper hangs, a host would keep renewing its lease without a path to a LUN. */
-#define HANG_NS 10000000000ull
+/*
+ * While the helper hangs, a host keeps renewing its lease without a path to a LUN. The next
+ * helper must report before that host could evict one that has noticed the loss (rule
+ * EVICT_OWN_IO).
+ */
+#define HANG_NS 4000000000ull
 /* This interval adds to the failover time of a leader that loses its quorum disks. */
 #define URGENT_POLL_NS (RF_PATH_POLL_MS * RF_MS_NS)
 /* A device without visible paths gets some only if it is replaced, so it is polled rarely. */

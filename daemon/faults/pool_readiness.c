@@ -17,6 +17,13 @@
 /* A writeback may take this long, in addition to the maximum in-flight time of each LUN. */
 #define WRITEBACK_MS 15000ull
 
+static bool has_luns(const struct volume_state *m)
+{
+	const struct rf_path_state *luns = rf_path_monitor_get(m, RF_LUN_DATA);
+
+	return !luns->stalled_lun && !luns->unreachable_devices;
+}
+
 static bool is_writeback_overdue(const struct volume_state *m)
 {
 	const struct area_state *p = m->area_state;
@@ -27,23 +34,25 @@ static bool is_writeback_overdue(const struct volume_state *m)
 		       (WRITEBACK_MS + rf_config_of(m)->devices * inflight_ms) * RF_MS_NS;
 }
 
+void rf_pool_readiness_on_poll(struct volume_state *m, bool has_failed)
+{
+	m->failed_fence_polls = has_failed && has_luns(m) ? m->failed_fence_polls + 1 : 0;
+}
+
 /* Return the cause and its remedy, or NULL if nothing blocks the locks. */
 static const char *find_blocking_cause(const struct volume_state *m)
 {
-	const struct rf_path_state *luns = rf_path_monitor_get(m, RF_LUN_DATA);
-	const bool has_luns = !luns->stalled_lun && !luns->unreachable_devices;
 	const struct area_state *p = m->area_state;
 
 	if (!rf_is_pool(p) || m->role != RF_ROLE_ACTIVE || p->is_heartbeat_late)
 		return NULL;
 	if (rf_core_is_lock_io_hung(rf_node_core(p->node)))
 		return "I/O of a lock record hangs, so this host cannot acquire or release "
-		       "some "
-		       "locks. Check the quorum disks and their paths.";
-	if (has_luns && m->failed_fence_polls >= FAILED_POLLS_MIN)
+		       "some locks. Check the quorum disks and their paths.";
+	if (m->failed_fence_polls >= FAILED_POLLS_MIN)
 		return "A LUN does not answer reservation commands, so this host cannot evict "
 		       "another host. Check the paths and the log of the array.";
-	if (has_luns && is_writeback_overdue(m))
+	if (has_luns(m) && is_writeback_overdue(m))
 		return "The writeback of the page cache does not end, so this host cannot "
 		       "release some locks. Check the LUNs and the processes ringfence-cache.";
 	if (rf_control_is_full(p->daemon->control))

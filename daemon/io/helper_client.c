@@ -142,6 +142,10 @@ static void dispatch_reply(struct rf_helper_client *c, int fd[RF_HELPER_FDS])
 
 	if (s && !(c->ops->is_partial && c->ops->is_partial(c->reply)))
 		s->state = RF_HELPER_IDLE;
+	/* A helper that works through a backlog does not hang. */
+	for (uint32_t i = 0; c->ops->is_replaced_at_timeout && i < c->slots; i++)
+		if (c->slot[i].state == RF_HELPER_SENT)
+			c->slot[i].due_ns = rf_loop_clock_ns() + c->ops->timeout_ns;
 	/*
 	 * A reply shows that the helper process has read a request. The socket that carries the
 	 * requests may have space again, so cancel any delay before the next send.

@@ -41,8 +41,8 @@ struct rf_helper_ops {
 	void (*on_timeout)(void *ctx, const struct rf_helper_request *request);
 	uint64_t timeout_ns;
 	/*
-	 * Instead of calling on_timeout, kill the helper. It is then restarted as after an
-	 * exit.
+	 * Instead of calling on_timeout, kill a helper that has owed a reply and sent none for
+	 * timeout_ns. It is then restarted as after an exit.
 	 */
 	bool is_replaced_at_timeout;
 };

@@ -174,7 +174,7 @@ struct volume_state {
 	char driver[16];
 	uint64_t refused;
 	bool is_fencer_hung;
-	/* Number of consecutive status requests to the fencer that have failed. */
+	/* Number of consecutive failed status requests that no other fault explains. */
 	uint32_t failed_fence_polls;
 	/*
 	 * The fencer process is responsible for flushing the page cache of the volume's
