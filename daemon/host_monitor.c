@@ -11,6 +11,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "daemon/control/server.h"
 #include "daemon/faults/service_reports.h"
 #include "daemon/hooks/client.h"
 #include "daemon/io/helper_client.h"
@@ -181,6 +182,7 @@ static void on_host_timer(struct rf_timer *t, uint64_t now_ns)
 	rf_restart_check_holder(d);
 	rf_hooks_retry_restart(d->hooks);
 	update_helper_fault(d);
+	d->is_control_full = rf_control_is_full(d->control);
 	for (uint32_t i = 0; i < d->areas; i++)
 		rf_seen_epochs_retry(&d->area_state[i]->seen_epochs);
 	for (uint32_t i = 0; i < d->config.volumes; i++)

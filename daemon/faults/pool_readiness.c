@@ -5,7 +5,6 @@
  */
 #include <stdio.h>
 
-#include "daemon/control/server.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/node/daemon.h"
 #include "faults.h"
@@ -16,6 +15,10 @@
 #define FAILED_POLLS_MIN 2u
 /* A writeback may take this long, in addition to the maximum in-flight time of each LUN. */
 #define WRITEBACK_MS 15000ull
+
+/* For each pool, the number of consecutive failed status requests that no other fault explains.
+ */
+static uint32_t failed_polls[RF_AREAS_MAX];
 
 static bool has_luns(const struct volume_state *m)
 {
@@ -34,9 +37,11 @@ static bool is_writeback_overdue(const struct volume_state *m)
 		       (WRITEBACK_MS + rf_config_of(m)->devices * inflight_ms) * RF_MS_NS;
 }
 
-void rf_pool_readiness_on_poll(struct volume_state *m, bool has_failed)
+void rf_pool_readiness_on_poll(const struct volume_state *m, bool has_failed)
 {
-	m->failed_fence_polls = has_failed && has_luns(m) ? m->failed_fence_polls + 1 : 0;
+	uint32_t *count = &failed_polls[m->area_state->index];
+
+	*count = has_failed && has_luns(m) ? *count + 1 : 0;
 }
 
 /* Return the cause and its remedy, or NULL if nothing blocks the locks. */
@@ -49,13 +54,13 @@ static const char *find_blocking_cause(const struct volume_state *m)
 	if (rf_core_is_lock_io_hung(rf_node_core(p->node)))
 		return "I/O of a lock record hangs, so this host cannot acquire or release "
 		       "some locks. Check the quorum disks and their paths.";
-	if (m->failed_fence_polls >= FAILED_POLLS_MIN)
+	if (failed_polls[p->index] >= FAILED_POLLS_MIN)
 		return "A LUN does not answer reservation commands, so this host cannot evict "
 		       "another host. Check the paths and the log of the array.";
 	if (has_luns(m) && is_writeback_overdue(m))
 		return "The writeback of the page cache does not end, so this host cannot "
 		       "release some locks. Check the LUNs and the processes ringfence-cache.";
-	if (rf_control_is_full(p->daemon->control))
+	if (p->daemon->is_control_full)
 		return "ringfenced has reached its limit of clients, so no further program can "
 		       "get a lock. Stop some of the programs that `ringfence locks` lists.";
 	return NULL;

@@ -7,7 +7,7 @@ struct rf_fault_report;
 struct volume_state;
 
 /* Count the result of a status request to the fencer. */
-void rf_pool_readiness_on_poll(struct volume_state *m, bool has_failed);
+void rf_pool_readiness_on_poll(const struct volume_state *m, bool has_failed);
 bool rf_are_locks_blocked(const struct volume_state *m);
 void rf_describe_blocked_locks(struct rf_fault_report *report, const struct volume_state *m);
 

@@ -174,8 +174,6 @@ struct volume_state {
 	char driver[16];
 	uint64_t refused;
 	bool is_fencer_hung;
-	/* Number of consecutive failed status requests that no other fault explains. */
-	uint32_t failed_fence_polls;
 	/*
 	 * The fencer process is responsible for flushing the page cache of the volume's
 	 * devices.
@@ -333,6 +331,7 @@ struct daemon {
 	bool has_units;
 	/* A helper process has exited, and only a daemon restart replaces it. */
 	bool helper_died;
+	bool is_control_full; /* The control server would refuse a further session. */
 	/* A helper process has exited, and the daemon is trying to restart it. */
 	bool is_helper_restarting;
 	/* The messages of the faults that host_monitor.c detects; "" = not active. */

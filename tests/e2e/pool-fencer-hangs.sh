@@ -31,7 +31,7 @@ must 30 "the fault clears" lab_status_is 1 '.volumes[0].trouble == null'
 expect "node 1 keeps its lock" lab_status_is 1 ".volumes[0] | .locks == 1 and .epoch == $epoch"
 
 say "The fencer and ringfence-start hang when the other host dies, and the next fencer hangs while it starts."
-has_new_fencer() { [[ $(lab_list_fencers 1) =~ ^[0-9]+$ && $BASH_REMATCH != "$1" ]]; }
+has_new_fencer() { [[ $(lab_list_fencers 1) =~ ^[0-9]+$ && ${BASH_REMATCH[0]} != "$1" ]]; }
 fencer=$(lab_list_fencers 1)
 kill -STOP "$fencer" "$(pgrep -x -P "${LAB_DAEMON[1]}" ringfence-start)"
 lab_array trap 1 before read

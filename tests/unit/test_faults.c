@@ -21,7 +21,7 @@ static struct volume_state volumes[2];
 static struct rf_core_self core_self;
 static struct rf_core_volume core_volume;
 static uint64_t clock_ns;
-static bool is_peer_lost;
+static bool is_peer_lost, is_lock_io_hung;
 static struct rf_path_state paths[2][RF_LUN_USES];
 
 const struct rf_path_state *rf_path_monitor_get(const struct volume_state *m,
@@ -67,12 +67,18 @@ void rf_core_wait(const struct rf_core *core, uint32_t volume, struct rf_core_wa
 	*out = (struct rf_core_wait){.reason = volumes[volume].leaderless_reason};
 }
 
+bool rf_core_is_lock_io_hung(const struct rf_core *core)
+{
+	(void)core;
+	return is_lock_io_hung;
+}
+
 static int reset_daemon(void **state)
 {
 	static const struct rf_maintenance maintenance = {.reason = "new \"switch\""};
 
 	(void)state;
-	is_peer_lost = false;
+	is_peer_lost = is_lock_io_hung = false;
 	clock_ns = 1;
 	core_volume = (struct rf_core_volume){0};
 	memset(paths, 0, sizeof(paths));
@@ -125,6 +131,12 @@ static void inject_flag(enum rf_fault fault)
 	}
 	if (fault == RF_FAULT_LUN_STALLED)
 		paths[1][RF_LUN_DATA].stalled_lun = "/dev/mapper/data";
+	if (fault == RF_FAULT_LOCKS_BLOCKED) {
+		area.area.super.incompat = RF_INCOMPAT_POOL;
+		area.area.super.id.nodes = 1;
+		volumes[1].role = RF_ROLE_ACTIVE;
+		is_lock_io_hung = true;
+	}
 	if (fault == RF_FAULT_BROKEN_HOOK)
 		strcpy(volumes[1].takeover.warning.text, "Correct the mode.");
 	if (fault == RF_FAULT_ARRAY_LOSES_KEYS)
