@@ -63,11 +63,6 @@ uint32_t rf_clients_get_capacity(void)
 		RF_CONTROL_CLIENTS_MAX);
 }
 
-bool rf_control_is_full(const struct rf_control *c)
-{
-	return !rf_client_can_subscribe(c);
-}
-
 static enum rf_client_rank get_request_rank(const struct rf_control *c)
 {
 	struct rf_ctl_lock_arg lock;

@@ -25,7 +25,7 @@ struct client *rf_client_create(struct rf_control *c, int fd)
 	return NULL;
 }
 
-bool rf_client_take_slot(struct rf_control *c, struct client *k, bool is_session)
+static struct client_slot *find_unused_slot(struct rf_control *c, bool is_session)
 {
 	struct client_slot *unused = NULL;
 	uint32_t sessions = 0;
@@ -35,7 +35,19 @@ bool rf_client_take_slot(struct rf_control *c, struct client *k, bool is_session
 			unused = s;
 		else if (is_session && s->client->run && c->ops.is_pool)
 			sessions += c->ops.is_pool(c->ops.ctx, (uint32_t)s->client->volume);
-	if (!unused || sessions >= RF_CONTROL_SESSIONS_MAX)
+	return sessions < RF_CONTROL_SESSIONS_MAX ? unused : NULL;
+}
+
+bool rf_control_is_full(struct rf_control *c)
+{
+	return !find_unused_slot(c, true);
+}
+
+bool rf_client_take_slot(struct rf_control *c, struct client *k, bool is_session)
+{
+	struct client_slot *unused = find_unused_slot(c, is_session);
+
+	if (!unused)
 		return false;
 	*unused = (struct client_slot){.client = k};
 	k->slot = unused;

@@ -304,7 +304,7 @@ bool rf_control_is_run_client(const struct rf_control *control, uint32_t slot);
 /* Return true if that client has begun its work, and has not confirmed its stop. */
 bool rf_control_has_begun(const struct rf_control *control, uint32_t slot);
 /* Return true if the server would refuse a further session. */
-bool rf_control_is_full(const struct rf_control *control);
+bool rf_control_is_full(struct rf_control *control);
 /* Give an unused slot to the disconnected client of a session that has begun in `epoch`. */
 void rf_control_restore_session(struct rf_control *control, uint32_t slot, uint32_t volume,
 				uint64_t epoch);

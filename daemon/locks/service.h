@@ -24,7 +24,7 @@ struct rf_guards {
 		bool is_error_seen, has_logged, was_replaced;
 		uint64_t started_ns; /* When a guard that has not greeted yet was ordered; else
 					0. */
-		uint64_t busy_ns; /* The first attempt of unfinished work; 0 = none. */
+		uint64_t busy_ns;    /* The first attempt of unfinished work; 0 = none. */
 		uint64_t retry_ns;   /* The earliest time of the next request. */
 	} guard[RF_CONTROL_SLOTS];
 	struct rf_helper forker;
