@@ -150,7 +150,7 @@ static int open_planned_disk(struct change *c, unsigned i)
  * Returns the offset beyond which no area before the current one can receive a write (rule
  * OLD_SPACE). The result is 0 if none can, and UINT64_MAX if the change must wait.
  *
- * The record locates only the preceding area. Any earlier area that is still busy lies before
+ * The record locates only the preceding area. Any earlier area that is still busy is before
  * the current one, because the last change has applied this function too. The new area can thus
  * avoid a wait if the timer that its daemons start lasts at least as long as the running one.
  */
