@@ -431,15 +431,16 @@ static bool release_surplus_lock(struct rf_arbiter *a, uint32_t bucket)
 	return false;
 }
 
-/* Let other hosts see a request that waits for local programs (rule LOCK_QUEUE). */
-static void publish_place(struct rf_arbiter *a, struct rf_lock_waiter *w)
+/*
+ * Let other hosts see a request that waits for local programs (rule LOCK_QUEUE). It gets the
+ * first free place from `id` on. Returns false if there is none.
+ */
+static bool publish_place(struct rf_arbiter *a, struct rf_lock_waiter *w, uint32_t id)
 {
-	uint32_t id = 0;
-
 	while (id < RF_CORE_LOCK_REQUESTS && a->place[id] != RF_PLACE_FREE)
 		id++;
 	if (id == RF_CORE_LOCK_REQUESTS)
-		return;
+		return false;
 	a->place[id] = RF_PLACE_USED;
 	w->place = id + 1;
 	a->ops->submit(a->ctx, &(struct rf_core_lock_request){
@@ -448,6 +449,7 @@ static void publish_place(struct rf_arbiter *a, struct rf_lock_waiter *w)
 				       .mode = w->lock.mode,
 				       .sets_place = true,
 				       .waited_ms = (a->now_ns - w->arrived_ns) / RF_MS_NS});
+	return true;
 }
 
 static void remove_left_places(struct rf_arbiter *a)
@@ -478,7 +480,7 @@ static uint64_t get_due_ns(const struct rf_arbiter *a, const struct rf_lock_wait
 
 /*
  * Return true if a request cannot proceed before `first`, which is an earlier request for the
- * same mode of the same lock. Such a request costs no search and needs no place of its own.
+ * same mode of the same lock. Such a request costs no search.
  */
 static bool is_behind(const struct rf_arbiter *a, const struct rf_lock_waiter *w,
 		      const struct rf_lock_waiter *first)
@@ -495,6 +497,7 @@ static uint64_t serve_queue(struct rf_arbiter *a)
 {
 	struct rf_lock_waiter *next, *first_waiters[FIRST_WAITERS] = {0};
 	uint64_t next_ns = UINT64_MAX;
+	bool has_places = true;
 
 	for (struct rf_lock_waiter *w = TAILQ_FIRST(&a->queue); w; w = next) {
 		struct rf_lock_waiter **first =
@@ -514,7 +517,11 @@ static uint64_t serve_queue(struct rf_arbiter *a)
 		if (w->is_queued && w->needs_place && !is_behind(a, w, *first)) {
 			*first = w;
 			if (!w->place)
-				publish_place(a, w);
+				publish_place(a, w, 0);
+		} else if (w->is_queued && w->needs_place && !w->place && has_places) {
+			/* The waiters for one lock must leave places to those for other locks.
+			 */
+			has_places = publish_place(a, w, RF_CORE_LOCK_REQUESTS / 2);
 		}
 		if (w->is_queued)
 			next_ns = MIN(next_ns, get_due_ns(a, w));

@@ -345,6 +345,7 @@ static void waiter_needs_its_session_only_for_the_grant(void **state)
 				 PENDING);
 	assert_int_equal(places[0], RF_MODE_EXCLUSIVE);
 	assert_int_equal(places[1], RF_MODE_NONE);
+	assert_int_equal(places[RF_CORE_LOCK_REQUESTS / 2], RF_MODE_EXCLUSIVE);
 	rf_arbiter_close_session(&arbiter, 1);
 	owners.session[1].id = 101;
 	for (unsigned i = 0; i < 20; i++) {
