@@ -16,7 +16,7 @@
  * scripts can do nothing else during a call. It must still outlast the work that a
  * takeover gives systemd, because the script would then wait for systemd too.
  */
-#define BUS_TIMEOUT_MS 2000u
+#define BUS_TIMEOUT_MS 500u
 /*
  * After a D-Bus failure, the hook runner avoids D-Bus for this long. Otherwise it would wait
  * for the D-Bus timeout once per volume.
