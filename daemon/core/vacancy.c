@@ -222,10 +222,12 @@ void rf_vacancy_renew_leases(struct rf_core *c, const struct disk_op *op)
 			continue;
 		if (rf_vacancy_defers_renewal(c, v)) {
 			v->vacancy.deferred_seq[op->disk] = op->tag;
-			has_deferred = true;
 		} else {
 			read_region(c, v, op->disk, written);
 		}
+		/* A faster disk may have deferred this renewal, and waits for a majority. */
+		for (uint32_t d = 0; d < c->disks; d++)
+			has_deferred |= v->vacancy.deferred_seq[d] == op->tag;
 	}
 	if (has_deferred && op->tag > c->vacancy.newest.seq &&
 	    !RF_RULE(VACANT_AFTER, rf_slot_durable_seq(c) < op->tag))
