@@ -90,8 +90,10 @@ static void read_client_requests(struct rf_control *c, struct client *k)
 		ssize_t n;
 
 		memset(q, 0, sizeof(*q));
+		/* close() can block on a file of FUSE, so only root may pass a descriptor. */
+		c->request_fd = -1;
 		n = rf_packet_try_receive(k->fd, &c->request, sizeof(c->request),
-					  &c->request_fd, 1);
+					  &c->request_fd, k->is_root);
 		if (n < 0 && (errno == EAGAIN || errno == EINTR))
 			return;
 		if (n <= 0) {

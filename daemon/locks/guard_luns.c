@@ -9,9 +9,11 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -102,7 +104,10 @@ static int settle_lun(struct rf_guard_luns *g, const struct rf_guard_request *q,
 					      .arg = g});
 }
 
-/* Performs one step on one LUN. Returns 0 or -errno. A LUN that is missing is an error. */
+/*
+ * Performs one step on one LUN. Returns 0 or -errno. A missing LUN is an error if the session
+ * uses the page cache. Otherwise only the in-flight time limits the writes to that LUN.
+ */
 static int serve_lun(struct rf_guard_luns *g, const struct rf_guard_request *q, uint32_t index,
 		     uint32_t step)
 {
@@ -110,6 +115,9 @@ static int serve_lun(struct rf_guard_luns *g, const struct rf_guard_request *q, 
 	char path[32];
 	int rc;
 
+	if ((fd == -ENOENT || fd == -ENXIO || fd == -ENODEV) && step == RF_GUARD_SETTLE &&
+	    !(q->flags & RF_GUARD_BUFFERED))
+		return poll(NULL, 0, (int)q->inflight_ms) ? -errno : 0;
 	if (fd < 0)
 		return fd;
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
@@ -158,7 +166,8 @@ static void collect_write_errors(struct rf_guard_luns *g)
 
 	for (const struct rf_guard_watch *w = g->watch; w < g->watch + g->watches; w++)
 		report_lun_error(g->write_error, w->path, rf_page_cache_take_error(w->fd));
-	if (logged != g->logged_errors)
+	/* A session that began without a LUN has watched nothing. */
+	if (logged != MAX(g->logged_errors, 0))
 		report_lun_error(g->write_error, "A device on the LUNs of the pool", -EIO);
 	g->logged_errors = logged;
 }

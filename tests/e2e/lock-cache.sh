@@ -106,6 +106,9 @@ expect_value 1 "${parted[1]}" renamed
 expect_exit 74 tool 2 lock pool0 data touch "$LAB/ran"
 expect_output 'by-id2/parted: Failed to flush the page cache: No such file'
 expect "the command has not run" test ! -e "$LAB/ran"
+say "A missing LUN does not keep a lock without buffered I/O."
+expect_exit 0 tool 2 lock --no-flush pool0 data true
+expect_exit 0 tool 1 lock -n pool0 data true
 mv "$LAB/by-id2/other" "$LAB/by-id2/parted"
 
 say "The lock of a killed program stays held until its pages are written."
