@@ -3,7 +3,8 @@
 
 RFL_ABI := 0
 RFL_SOURCES := $(addprefix tools/libringfence/,\
-	client.c isolation.c pool.c reconnect.c ringfence.c state.c)
+	client.c isolation.c pool.c reconnect.c ringfence.c state.c) \
+	$(call rf_sources,daemon/lib/cache)
 RFL_SHARED := $(B)/lib/libringfence.so.$(VERSION)
 LIBDIR ?= $(PREFIX)/lib
 EXAMPLEDIR ?= $(PREFIX)/share/doc/libringfence-dev/examples
