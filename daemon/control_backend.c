@@ -173,6 +173,7 @@ const struct rf_control_ops rf_control_backend_ops = {
 	.find_session = rf_locks_find_session,
 	.serve_pool_request = rf_locks_serve_request,
 	.may_close_session = rf_locks_may_close_session,
+	.close_session = rf_locks_close_session,
 	.drop_pool_client = rf_locks_drop_client,
 	.reload = rf_reload_request,
 	.metrics = rf_metrics_send_step,

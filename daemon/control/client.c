@@ -75,9 +75,9 @@ void rf_client_update_events(struct rf_control *c, struct client *k)
 
 void rf_client_flush_pending(struct rf_control *c, struct client *k)
 {
-	int r = k->has_pending_event
-			? rf_client_send(k, &k->pending_event, sizeof(k->pending_event))
-			: 0;
+	int r = k->has_pending_event ? rf_client_send(k, &k->slot->pending_event,
+						      sizeof(k->slot->pending_event))
+				     : 0;
 
 	k->has_pending_event = r == -EAGAIN;
 	rf_client_save_checkpoint(c, k);
@@ -89,7 +89,7 @@ void rf_control_arm_timer(struct rf_control *c)
 	struct itimerspec t = {0};
 	uint64_t first = 0;
 
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+	for (uint32_t i = 0; i < c->end; i++) {
 		const struct client *k = &c->client[i];
 
 		if (k->fd >= 0 && k->waiting_verb && k->wait_deadline_ns &&

@@ -20,6 +20,7 @@ enum rf_client_rank {
 struct client {
 	int fd; /* The connected socket, or -1 if this entry is unused. */
 	bool is_root, watch, run;
+	struct client_slot *slot; /* NULL unless the client is in the checkpoint. */
 	/*
 	 * Index of the volume that the client subscribed to with a WATCH request (`ringfence
 	 * events`) or a RUN request (`ringfence run`). -1 means all volumes.
@@ -80,9 +81,13 @@ struct client {
 	 */
 	bool begun;
 	bool is_guard; /* The client has registered with RF_CTL_RUN_GUARD. */
-	/* True if the event in `pending_event` has not been sent to the client yet. */
+	/* True if the event in `slot->pending_event` has not been sent to the client yet. */
 	bool has_pending_event;
 	uint64_t epoch;
+};
+
+struct client_slot {
+	struct client *client; /* NULL if the slot is unused. */
 	struct rf_ctl_event pending_event;
 };
 
@@ -102,9 +107,13 @@ struct rf_control {
 	uint64_t sequence;
 	uint32_t last_streamed; /* Index of the client that got the last step of a reply. */
 	struct client client[RF_CONTROL_CLIENTS_MAX];
-	struct { /* The request that is being served, with its payload. */
+	uint32_t end;      /* All entries from this index on are unused. */
+	uint32_t capacity; /* The number of entries that the limit of open files allows. */
+	struct client_slot slot[RF_CONTROL_SLOTS];
+	int request_fd; /* The descriptor that came with `request`, or -1. */
+	struct {        /* The request that is being served, with its payload. */
 		struct rf_ctl_request q;
-		uint8_t data[RF_BLOB_USER_MAX];
+		uint8_t data[RF_BLOB_USER_MAX + 1]; /* The last byte reveals a longer packet. */
 	} request;
 	struct {
 		/* A change of the volume's state is being written to the quorum disks. */
@@ -115,6 +124,11 @@ struct rf_control {
 		uint64_t epoch;
 	} volume[RF_CONTROL_VOLUMES_MAX];
 };
+
+static inline uint32_t rf_client_get_slot(const struct rf_control *c, const struct client *k)
+{
+	return (uint32_t)(k->slot - c->slot);
+}
 
 /* ---- client.c ---- */
 
@@ -165,6 +179,11 @@ bool rf_control_continue_stream(struct rf_control *c);
 
 /* ---- saved_clients.c ---- */
 
+/* Initialize an unused entry with a socket. Returns NULL if all entries are in use. */
+struct client *rf_client_create(struct rf_control *c, int fd);
+/* Give the client a slot. Returns false if none is free for a client of its kind. */
+bool rf_client_take_slot(struct rf_control *c, struct client *k, bool is_session);
+void rf_client_release_slot(struct rf_control *c, struct client *k);
 /*
  * Save a client in the checkpoint from which a restarted daemon restores its connections. Call
  * this after each change to a client.
@@ -178,11 +197,8 @@ bool rf_client_move_connection(struct rf_control *c, struct client *from, struct
 /* ---- client_limit.c ---- */
 
 void rf_client_close(struct rf_control *c, struct client *k);
-/*
- * Return true if the server can accept another long-lived client, such as `ringfence events` or
- * `ringfence run`, and still has enough connections for short requests.
- */
-bool rf_client_can_subscribe(const struct rf_control *c);
+/* Return the number of connections that leave half of the open files to the daemon. */
+uint32_t rf_clients_get_capacity(void);
 /*
  * Admit the current request, which will keep its connection for a long time. If too few
  * connections would remain for short requests, displace a pool request of a lower rank.
@@ -230,7 +246,7 @@ void rf_client_reattach_session(struct rf_control *c, struct client *k,
 				const struct rf_ctl_request *q);
 void rf_client_serve_pool_request(struct rf_control *c, struct client *k,
 				  const struct rf_ctl_request *q, size_t data_bytes);
-/* Close the client's session and cancel its pool request, if it has either. */
+/* Cancel the client's pool request, if it has one. */
 void rf_client_leave_pool(struct rf_control *c, const struct client *k);
 
 /* ---- commands.c ---- */

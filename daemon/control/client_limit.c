@@ -9,6 +9,8 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/param.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -17,10 +19,10 @@
 #include "daemon/lib/sys/helper.h"
 
 /* This number of connections is reserved for root. */
-#define ROOT_RESERVED_SLOTS 8u
+#define ROOT_RESERVED_CLIENTS 8u
 /* This number of connections is never used by subscribers and pending pool requests together.
  */
-#define SHORT_REQUEST_SLOTS 16u
+#define SHORT_REQUEST_CLIENTS 16u
 /*
  * A control client counts as idle after this time without a request, and may then be
  * disconnected at the connection limit. Normal clients send a request within a second of
@@ -31,6 +33,8 @@
 void rf_client_close(struct rf_control *c, struct client *k)
 {
 	rf_client_leave_pool(c, k);
+	if (k->run && c->ops.close_session)
+		c->ops.close_session(c->ops.ctx, rf_client_get_slot(c, k), (uint32_t)k->volume);
 	/*
 	 * The daemon may be waiting for the command of this `ringfence run` client to stop. A
 	 * disconnect counts as that stop, so wake the control server to report it.
@@ -42,24 +46,21 @@ void rf_client_close(struct rf_control *c, struct client *k)
 	 * another process has a copy of the descriptor. See epoll(7).
 	 */
 	epoll_ctl(c->epoll, EPOLL_CTL_DEL, k->fd, NULL);
+	rf_client_release_slot(c, k);
 	close(k->fd);
-	memset(k, 0, sizeof(*k));
-	k->fd = -1;
-	rf_client_save_checkpoint(c, k);
+	*k = (struct client){.fd = -1};
+	while (c->end && c->client[c->end - 1].fd < 0)
+		c->end--;
 }
 
-bool rf_client_can_subscribe(const struct rf_control *c)
+uint32_t rf_clients_get_capacity(void)
 {
-	uint32_t subscribers = 0;
+	struct rlimit limit = {0};
 
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
-		subscribers += c->client[i].fd >= 0 && (c->client[i].watch || c->client[i].run);
-	return subscribers < RF_CONTROL_SUBSCRIBERS_MAX;
-}
-
-bool rf_control_is_full(const struct rf_control *c)
-{
-	return !rf_client_can_subscribe(c);
+	getrlimit(RLIMIT_NOFILE, &limit);
+	return (uint32_t)MIN(
+		MAX(limit.rlim_cur / 2, RF_CONTROL_SLOTS + 2 * SHORT_REQUEST_CLIENTS),
+		RF_CONTROL_CLIENTS_MAX);
 }
 
 static enum rf_client_rank get_request_rank(const struct rf_control *c)
@@ -82,7 +83,7 @@ bool rf_client_admit(struct rf_control *c, struct client *k)
 	uint32_t used = 0;
 
 	k->rank = get_request_rank(c);
-	for (struct client *o = c->client; o < c->client + RF_CONTROL_CLIENTS_MAX; o++) {
+	for (struct client *o = c->client; o < c->client + c->end; o++) {
 		const bool is_pending =
 			rf_verb_uses_pool(o->waiting_verb) && !o->is_disconnected;
 
@@ -93,7 +94,7 @@ bool rf_client_admit(struct rf_control *c, struct client *k)
 		     (o->rank == last->rank && o->last_request_ns > last->last_request_ns)))
 			last = o;
 	}
-	if (used < RF_CONTROL_CLIENTS_MAX - SHORT_REQUEST_SLOTS)
+	if (used < c->capacity - SHORT_REQUEST_CLIENTS)
 		return true;
 	rf_client_send_done(last, RF_EXIT_AGAIN,
 			    "ringfenced has too many clients that wait for locks or for the "
@@ -102,18 +103,13 @@ bool rf_client_admit(struct rf_control *c, struct client *k)
 	return last != k;
 }
 
-static struct client *find_free_client(struct rf_control *c, bool root)
+static bool has_free_entry(const struct rf_control *c, bool root)
 {
-	struct client *found = NULL;
-	uint32_t free_count = 0;
+	uint32_t free_count = c->capacity;
 
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
-		if (c->client[i].fd >= 0)
-			continue;
-		found = &c->client[i];
-		free_count++;
-	}
-	return root || free_count > ROOT_RESERVED_SLOTS ? found : NULL;
+	for (uint32_t i = 0; i < c->end; i++)
+		free_count -= c->client[i].fd >= 0;
+	return free_count > (root ? 0 : ROOT_RESERVED_CLIENTS);
 }
 
 static bool is_client_idle(const struct client *k, uint64_t now_ns)
@@ -123,15 +119,15 @@ static bool is_client_idle(const struct client *k, uint64_t now_ns)
 }
 
 /*
- * Disconnect the client that has been idle for the longest time and return its entry, or NULL
+ * Disconnect the client that has been idle for the longest time. Return false
  * if no client is idle. Only a root client can displace another root client.
  */
-static struct client *evict_idle_client(struct rf_control *c, bool root)
+static bool evict_idle_client(struct rf_control *c, bool root)
 {
 	uint64_t now = rf_boot_ns();
 	struct client *found = NULL;
 
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+	for (uint32_t i = 0; i < c->end; i++) {
 		struct client *k = &c->client[i];
 
 		if (is_client_idle(k, now) && (root || !k->is_root) &&
@@ -139,13 +135,13 @@ static struct client *evict_idle_client(struct rf_control *c, bool root)
 			found = k;
 	}
 	if (!found)
-		return NULL;
+		return false;
 	rf_client_send_done(found, RF_EXIT_AGAIN,
 			    "ringfenced closed this connection because it was idle for %llu s "
 			    "and the connection limit was reached. Reconnect.",
 			    (unsigned long long)((now - found->last_request_ns) / 1000000000u));
 	rf_client_close(c, found);
-	return found;
+	return true;
 }
 
 static bool is_peer_root(int fd)
@@ -212,19 +208,14 @@ void rf_client_accept(struct rf_control *c)
 	if (fd < 0)
 		return;
 	root = is_peer_root(fd);
-	k = find_free_client(c, root);
-	if (!k)
-		k = evict_idle_client(c, root);
-	if (!k) {
+	if (!has_free_entry(c, root) && !evict_idle_client(c, root)) {
 		reject_connection(fd, "ringfenced has too many clients on its control socket. "
 				      "Try again later.");
 		return;
 	}
 	rf_packet_set_buffer(fd, RF_CLIENT_BUFFER_BYTES);
-	memset(k, 0, sizeof(*k));
-	k->fd = fd;
+	k = rf_client_create(c, fd);
 	k->is_root = root;
-	k->last_request_ns = rf_boot_ns();
 	e.data.u32 = (uint32_t)(k - c->client);
 	if (epoll_ctl(c->epoll, EPOLL_CTL_ADD, fd, &e) < 0)
 		rf_client_close(c, k);

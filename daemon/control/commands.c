@@ -9,41 +9,35 @@
 #include "client.h"
 #include "ringfence/error.h"
 
-static bool check_subscriber_limit(struct rf_control *c, struct client *k)
+/* Gives a subscriber its slot. Returns false after sending an error. */
+static bool admit_subscriber(struct rf_control *c, struct client *k, bool is_session)
 {
-	if (rf_client_can_subscribe(c))
+	if (rf_client_take_slot(c, k, is_session))
 		return rf_client_admit(c, k);
 	rf_client_send_done(
 		k, RF_EXIT_AGAIN,
-		"ringfenced already has the maximum of %u subscribed clients, such as "
-		"`ringfence events`, `ringfence run` and `ringfence lock`. Stop some of them "
-		"and try again.",
-		RF_CONTROL_SUBSCRIBERS_MAX);
+		"ringfenced already has the maximum of %u %s. Stop some of them and "
+		"try again.",
+		is_session ? RF_CONTROL_SESSIONS_MAX : RF_CONTROL_SLOTS,
+		is_session ? "programs that hold locks"
+			   : "subscribed clients, such as `ringfence events`, "
+			     "`ringfence run` and `ringfence lock`");
 	return false;
 }
 
 static void serve_watch(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
 {
-	if (!check_subscriber_limit(c, k))
+	k->volume = *q->volume ? rf_client_find_volume(c, k, q) : -1;
+	if ((*q->volume && k->volume < 0) || !admit_subscriber(c, k, false))
 		return;
-	k->volume = -1;
-	if (*q->volume) {
-		k->volume = rf_client_find_volume(c, k, q);
-		if (k->volume < 0)
-			return;
-	}
 	k->watch = true;
 	rf_client_save_checkpoint(c, k);
 	rf_client_send_done(k, RF_EXIT_YES, "%s", "");
 }
 
-/* Returns the ID of the process that opened the connection, or 0 if it is unknown. */
-static pid_t get_client_process(const struct client *k)
+static pid_t get_client_process(const struct rf_control *c, const struct client *k)
 {
-	struct ucred peer = {0};
-
-	getsockopt(k->fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)});
-	return peer.pid;
+	return (pid_t)rf_control_get_pid(c, (uint32_t)(k - c->client));
 }
 
 /*
@@ -52,24 +46,24 @@ static pid_t get_client_process(const struct client *k)
  * has exited (f_getown() in fs/fcntl.c). The socket does not have O_ASYNC, so it sends no
  * signal.
  */
-static void record_client_process(const struct client *k)
+static void record_client_process(const struct rf_control *c, const struct client *k)
 {
-	fcntl(k->fd, F_SETOWN, get_client_process(k));
+	fcntl(k->fd, F_SETOWN, get_client_process(c, k));
 }
 
 static void serve_run(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
 {
-	if (!check_subscriber_limit(c, k))
-		return;
 	k->volume = rf_client_find_volume(c, k, q);
-	if (k->volume < 0)
+	if (k->volume < 0 || !admit_subscriber(c, k, q->verb == RF_CTL_SESSION))
 		return;
-	if (q->verb == RF_CTL_SESSION && !rf_client_open_session(c, k, q->epoch))
+	if (q->verb == RF_CTL_SESSION && !rf_client_open_session(c, k, q->epoch)) {
+		rf_client_release_slot(c, k);
 		return;
+	}
 	k->run = true;
 	k->is_guard = q->verb == RF_CTL_RUN && q->node == RF_CTL_RUN_GUARD;
 	if (q->verb == RF_CTL_RUN)
-		record_client_process(k);
+		record_client_process(c, k);
 	rf_client_save_checkpoint(c, k);
 	rf_client_send_done(k, RF_EXIT_YES, "%s", "");
 	rf_client_begin_if_leader(c, k);
@@ -288,10 +282,10 @@ static void serve_status(struct rf_control *c, struct client *k, const struct rf
 /* Returns true if the client's process has registered with RF_CTL_RUN on another connection. */
 static bool is_run_process(const struct rf_control *c, const struct client *k)
 {
-	const pid_t pid = get_client_process(k);
+	const pid_t pid = get_client_process(c, k);
 
-	for (const struct client *o = c->client; o < c->client + RF_CONTROL_CLIENTS_MAX; o++)
-		if (o->fd >= 0 && o->run && get_client_process(o) == pid)
+	for (const struct client *o = c->client; o < c->client + c->end; o++)
+		if (o->fd >= 0 && o->run && get_client_process(c, o) == pid)
 			return true;
 	return false;
 }

@@ -92,7 +92,8 @@ int rf_control_listen(const char *path, gid_t gid, char *err, size_t bytes)
 	 * listen().
 	 */
 	if (bind(fd, (struct sockaddr *)&to, sizeof(to)) < 0 ||
-	    chown(path, (uid_t)-1, gid) < 0 || chmod(path, 0660) < 0 || listen(fd, 16) < 0) {
+	    chown(path, (uid_t)-1, gid) < 0 || chmod(path, 0660) < 0 ||
+	    listen(fd, SOMAXCONN) < 0) {
 		r = format_socket_error(
 			err, bytes, errno, path,
 			"Failed to bind the socket, set its permissions or listen on it");

@@ -7,10 +7,11 @@
 
 #include "client.h"
 #include "daemon/lib/format/lock_record.h"
+#include "daemon/lib/sys/helper.h"
 
 bool rf_verb_uses_pool(uint32_t verb)
 {
-	return verb >= RF_CTL_POOLS && verb <= RF_CTL_REWRITE_LOCKS;
+	return (verb >= RF_CTL_POOLS && verb <= RF_CTL_REWRITE_LOCKS) || verb == RF_CTL_JOB;
 }
 
 bool rf_verb_has_lock_arg(uint32_t verb)
@@ -27,16 +28,21 @@ static bool check_lock_service(const struct rf_control *c, struct client *k)
 	return c->ops.serve_pool_request != NULL;
 }
 
+uint32_t rf_control_get_pid(const struct rf_control *c, uint32_t client)
+{
+	struct ucred peer = {0};
+
+	getsockopt(c->client[client].fd, SOL_SOCKET, SO_PEERCRED, &peer,
+		   &(socklen_t){sizeof(peer)});
+	return (uint32_t)peer.pid;
+}
+
 bool rf_client_open_session(struct rf_control *c, struct client *k, uint64_t id)
 {
-	struct ucred credentials = {0};
-	socklen_t bytes = sizeof(credentials);
-
 	if (!check_lock_service(c, k))
 		return false;
-	getsockopt(k->fd, SOL_SOCKET, SO_PEERCRED, &credentials, &bytes);
-	if (c->ops.open_session(c->ops.ctx, (uint32_t)(k - c->client), (uint32_t)k->volume, id,
-				(uint32_t)credentials.pid))
+	if (c->ops.open_session(c->ops.ctx, rf_client_get_slot(c, k), (uint32_t)k->volume, id,
+				rf_control_get_pid(c, (uint32_t)(k - c->client))))
 		return true;
 	rf_client_send_done(k, RF_EXIT_BAD_VALUE,
 			    "Invalid request: a session needs this host's lease in a pool and "
@@ -47,18 +53,22 @@ bool rf_client_open_session(struct rf_control *c, struct client *k, uint64_t id)
 void rf_client_reattach_session(struct rf_control *c, struct client *k,
 				const struct rf_ctl_request *q)
 {
-	int volume = check_lock_service(c, k) ? rf_client_find_volume(c, k, q) : -1, index;
+	int volume = check_lock_service(c, k) ? rf_client_find_volume(c, k, q) : -1, slot;
 	struct rf_control_role_info now = {0};
+	struct client *old;
 
 	if (volume < 0)
 		return;
-	index = c->ops.find_session(c->ops.ctx, (uint32_t)volume, q->epoch);
+	slot = c->ops.find_session(c->ops.ctx, (uint32_t)volume, q->epoch);
+	old = slot < 0 ? NULL : c->slot[slot].client;
 	c->ops.get_role(c->ops.ctx, (uint32_t)volume, &now);
-	if (index < 0 || now.role != RF_ROLE_ACTIVE || now.is_stopping ||
-	    c->client[index].epoch != now.epoch)
+	if (!old || now.role != RF_ROLE_ACTIVE || now.is_stopping || old->epoch != now.epoch)
 		rf_client_send_done(k, RF_EXIT_LEASE_LOST, "The session has lost its locks.");
-	else if (rf_client_move_connection(c, k, &c->client[index]))
-		rf_client_send_done(&c->client[index], RF_EXIT_YES, "%s", "");
+	else if (!old->is_disconnected)
+		rf_client_send_done(k, RF_EXIT_AGAIN,
+				    "Another process of the session has the connection.");
+	else if (rf_client_move_connection(c, k, old))
+		rf_client_send_done(old, RF_EXIT_YES, "%s", "");
 }
 
 /* Copy the payload of the current request to `lock`. Returns NULL or an error message. */
@@ -67,8 +77,9 @@ static const char *parse_lock_arg(const struct rf_control *c, size_t bytes,
 {
 	const bool is_listing = c->request.q.verb == RF_CTL_HOLDERS;
 	const uint32_t flags =
-		is_listing ? RF_CTL_LOCK_LOCAL
-			   : RF_CTL_LOCK_PERSISTENT | RF_CTL_LOCK_ORPHAN | RF_CTL_LOCK_WAIT;
+		RF_CTL_LOCK_WAIT | (is_listing ? RF_CTL_LOCK_LOCAL
+					       : RF_CTL_LOCK_PERSISTENT | RF_CTL_LOCK_ORPHAN |
+							 RF_CTL_LOCK_GUARDED);
 
 	if (bytes != sizeof(*lock))
 		return "Invalid request: the lock is missing or has the wrong size.";
@@ -97,13 +108,36 @@ void rf_client_serve_pool_request(struct rf_control *c, struct client *k,
 
 void rf_client_leave_pool(struct rf_control *c, const struct client *k)
 {
-	if (c->ops.drop_pool_client && (k->run || rf_verb_uses_pool(k->waiting_verb)))
+	if (c->ops.drop_pool_client && rf_verb_uses_pool(k->waiting_verb))
 		c->ops.drop_pool_client(c->ops.ctx, (uint32_t)(k - c->client));
 }
 
-bool rf_control_is_run_client(const struct rf_control *c, uint32_t client)
+bool rf_control_is_run_client(const struct rf_control *c, uint32_t slot)
 {
-	return c->client[client].fd >= 0 && c->client[client].run;
+	return c->slot[slot].client && c->slot[slot].client->run;
+}
+
+bool rf_control_has_begun(const struct rf_control *c, uint32_t slot)
+{
+	return c->slot[slot].client && c->slot[slot].client->begun;
+}
+
+int rf_control_take_fd(struct rf_control *c)
+{
+	const int fd = c->request_fd;
+
+	c->request_fd = -1;
+	return fd;
+}
+
+void rf_control_send_fd(struct rf_control *c, uint32_t client, void *row, size_t bytes, int fd)
+{
+	struct client *k = &c->client[client];
+	struct rf_ctl_head *h = row;
+
+	*h = (struct rf_ctl_head){RF_CTL_MAGIC, RF_CTL_VERSION, h->kind};
+	k->is_disconnected |= rf_packet_send(k->fd, row, bytes, &fd, 1) != 0;
+	k->rows++;
 }
 
 void rf_control_send_row(struct rf_control *c, uint32_t client, void *row, size_t bytes)

@@ -26,7 +26,7 @@ static void fill_event_header(struct rf_control *c, struct rf_ctl_event *e)
 static void send_begin_event(struct rf_control *c, struct client *k,
 			     const struct rf_control_role_info *now, const char *name)
 {
-	struct rf_ctl_event *e = &k->pending_event;
+	struct rf_ctl_event *e = &k->slot->pending_event;
 
 	/*
 	 * A client starts its command at most once per epoch, so do not repeat the start event
@@ -74,14 +74,14 @@ void rf_client_begin_if_leader(struct rf_control *c, struct client *k)
 
 void rf_control_on_resumed(struct rf_control *c)
 {
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+	for (uint32_t i = 0; i < c->end; i++)
 		if (c->client[i].fd >= 0 && c->client[i].run)
 			rf_client_begin_if_leader(c, &c->client[i]);
 }
 
 static void send_end_event(struct rf_control *c, struct client *k, uint64_t deadline_ns)
 {
-	struct rf_ctl_event *e = &k->pending_event;
+	struct rf_ctl_event *e = &k->slot->pending_event;
 
 	/*
 	 * If the start event (BEGIN) is still unsent, the client has not started its command.
@@ -110,7 +110,7 @@ static bool is_running_client(const struct rf_control *c, const struct client *k
 
 static bool has_running_client(const struct rf_control *c, uint32_t volume)
 {
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+	for (uint32_t i = 0; i < c->end; i++)
 		if (is_running_client(c, &c->client[i], volume))
 			return true;
 	return false;
@@ -132,7 +132,7 @@ static void end_running_clients(struct rf_control *c, uint32_t volume, uint64_t 
 	c->volume[volume].cancelled = true;
 	c->volume[volume].spares_guards = deadline_ns != 0;
 	c->volume[volume].epoch = epoch;
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+	for (uint32_t i = 0; i < c->end; i++)
 		if (is_running_client(c, &c->client[i], volume))
 			send_end_event(c, &c->client[i], deadline_ns);
 	rf_control_wake(c);
@@ -150,7 +150,7 @@ void rf_control_request_stop(struct rf_control *c, uint32_t volume, uint64_t dea
 
 void rf_control_kill_clients(struct rf_control *c, uint32_t volume)
 {
-	for (const struct client *k = c->client; k < c->client + RF_CONTROL_CLIENTS_MAX; k++) {
+	for (const struct client *k = c->client; k < c->client + c->end; k++) {
 		const pid_t pid = is_running_client(c, k, volume) ? fcntl(k->fd, F_GETOWN) : 0;
 
 		if (pid > 1)
@@ -163,7 +163,7 @@ void rf_control_send_reload_row(struct rf_control *c, const struct rf_ctl_change
 	struct rf_ctl_change r = *row;
 
 	r.h.kind = RF_CTL_ROW_CHANGE;
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+	for (uint32_t i = 0; i < c->end; i++)
 		if (c->client[i].fd >= 0 && c->client[i].waiting_verb == RF_CTL_RELOAD)
 			rf_client_send_row(&c->client[i], &r, sizeof(r));
 	rf_control_wake(c);
@@ -171,7 +171,7 @@ void rf_control_send_reload_row(struct rf_control *c, const struct rf_ctl_change
 
 void rf_control_finish_reload(struct rf_control *c, uint32_t code, const char *text)
 {
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+	for (uint32_t i = 0; i < c->end; i++) {
 		struct client *k = &c->client[i];
 
 		if (k->fd < 0 || k->waiting_verb != RF_CTL_RELOAD)
@@ -186,7 +186,7 @@ void rf_control_finish_reload(struct rf_control *c, uint32_t code, const char *t
 void rf_control_broadcast_event(struct rf_control *c, struct rf_ctl_event *e)
 {
 	fill_event_header(c, e);
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+	for (uint32_t i = 0; i < c->end; i++) {
 		struct client *k = &c->client[i];
 
 		if (k->fd < 0 || !k->watch || k->is_disconnected)
@@ -209,7 +209,7 @@ bool rf_role_holds_epoch(enum rf_role role)
 
 void rf_control_on_closing(struct rf_control *c, uint32_t volume)
 {
-	for (struct client *k = c->client; k < c->client + RF_CONTROL_CLIENTS_MAX; k++) {
+	for (struct client *k = c->client; k < c->client + c->end; k++) {
 		if (k->fd < 0 || k->wait_volume != volume || !k->closing_timeout_ms ||
 		    (k->waiting_verb != RF_CTL_RESIGN && k->waiting_verb != RF_CTL_HANDOVER))
 			continue;
@@ -226,7 +226,7 @@ static void reply_to_released(struct rf_control *c, const struct rf_control_role
 				c->ops.get_stop_result(c->ops.ctx, ch->volume, ch->own_epoch,
 						       cause) == RF_EXIT_IO;
 
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+	for (uint32_t i = 0; i < c->end; i++) {
 		struct client *k = &c->client[i];
 
 		if (k->fd < 0 || k->wait_volume != ch->volume)
@@ -258,7 +258,7 @@ static bool is_awaiting_next_leader(const struct client *k, uint32_t volume)
 
 bool rf_control_awaits_next_leader(const struct rf_control *c, uint32_t volume)
 {
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+	for (uint32_t i = 0; i < c->end; i++)
 		if (is_awaiting_next_leader(&c->client[i], volume))
 			return true;
 	return false;
@@ -279,7 +279,7 @@ void rf_control_on_next_leader(struct rf_control *c, uint32_t volume, uint32_t n
 	struct rf_control_role_info now = {0};
 
 	c->ops.get_role(c->ops.ctx, volume, &now);
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+	for (uint32_t i = 0; i < c->end; i++) {
 		struct client *k = &c->client[i];
 
 		if (!is_awaiting_next_leader(k, volume) || epoch <= k->released_epoch)
@@ -328,7 +328,7 @@ void rf_control_on_role_change(struct rf_control *c, const struct rf_control_rol
 		rf_control_on_closing(c, ch->volume);
 	if (rf_role_holds_epoch(ch->prev_role) && !rf_role_holds_epoch(ch->role))
 		reply_to_released(c, ch);
-	for (uint32_t i = 0; ch->role == RF_ROLE_ACTIVE && i < RF_CONTROL_CLIENTS_MAX; i++) {
+	for (uint32_t i = 0; ch->role == RF_ROLE_ACTIVE && i < c->end; i++) {
 		struct client *k = &c->client[i];
 
 		if (k->fd >= 0 && k->run && (uint32_t)k->volume == ch->volume)

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -12,10 +13,62 @@
 
 #define RECENT_STREAM_NS 1000000000ull
 
+struct client *rf_client_create(struct rf_control *c, int fd)
+{
+	for (uint32_t i = 0; i < c->capacity; i++)
+		if (c->client[i].fd < 0) {
+			c->client[i] =
+				(struct client){.fd = fd, .last_request_ns = rf_boot_ns()};
+			c->end = MAX(c->end, i + 1);
+			return &c->client[i];
+		}
+	return NULL;
+}
+
+static struct client_slot *find_unused_slot(struct rf_control *c, bool is_session)
+{
+	struct client_slot *unused = NULL;
+	uint32_t sessions = 0;
+
+	for (struct client_slot *s = c->slot; s < c->slot + RF_CONTROL_SLOTS; s++)
+		if (!s->client)
+			unused = s;
+		else if (is_session && s->client->run && c->ops.is_pool)
+			sessions += c->ops.is_pool(c->ops.ctx, (uint32_t)s->client->volume);
+	return sessions < RF_CONTROL_SESSIONS_MAX ? unused : NULL;
+}
+
+bool rf_control_is_full(struct rf_control *c)
+{
+	return !find_unused_slot(c, true);
+}
+
+bool rf_client_take_slot(struct rf_control *c, struct client *k, bool is_session)
+{
+	struct client_slot *unused = find_unused_slot(c, is_session);
+
+	if (!unused)
+		return false;
+	*unused = (struct client_slot){.client = k};
+	k->slot = unused;
+	return true;
+}
+
+void rf_client_release_slot(struct rf_control *c, struct client *k)
+{
+	if (!k->slot)
+		return;
+	if (c->ops.checkpoint)
+		c->ops.checkpoint->client[rf_client_get_slot(c, k)].fd = -1;
+	k->slot->client = NULL;
+	k->slot = NULL;
+}
+
 static void save_client(struct rf_control *c, const struct client *k, bool survives)
 {
-	struct rf_client_checkpoint *s = &c->ops.checkpoint->client[k - c->client];
-	bool begin_unsent = k->has_pending_event && k->pending_event.event == RF_CTL_EV_BEGIN;
+	struct rf_client_checkpoint *s = &c->ops.checkpoint->client[rf_client_get_slot(c, k)];
+	bool begin_unsent =
+		k->has_pending_event && k->slot->pending_event.event == RF_CTL_EV_BEGIN;
 
 	if (!survives) {
 		s->fd = -1;
@@ -38,7 +91,7 @@ static void save_client(struct rf_control *c, const struct client *k, bool survi
 
 void rf_client_save_checkpoint(struct rf_control *c, const struct client *k)
 {
-	if (c->ops.checkpoint)
+	if (c->ops.checkpoint && k->slot)
 		save_client(c, k, k->watch || k->run);
 }
 
@@ -50,7 +103,7 @@ static bool has_recent_stream(const struct client *k)
 
 bool rf_control_is_idle(const struct rf_control *c)
 {
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+	for (uint32_t i = 0; i < c->end; i++)
 		if (c->client[i].fd >= 0 &&
 		    (c->client[i].waiting_verb || has_recent_stream(&c->client[i])))
 			return false;
@@ -59,17 +112,25 @@ bool rf_control_is_idle(const struct rf_control *c)
 
 void rf_control_save_all_clients(struct rf_control *c)
 {
-	for (const struct client *k = c->client; k < c->client + RF_CONTROL_CLIENTS_MAX; k++)
-		save_client(c, k,
-			    k->run || (!k->waiting_verb && !k->stream && !k->is_disconnected));
+	for (struct client *k = c->client; k < c->client + c->end; k++) {
+		const bool survives =
+			k->fd >= 0 &&
+			(k->run || (!k->waiting_verb && !k->stream && !k->is_disconnected));
+
+		if (k->slot || (survives && rf_client_take_slot(c, k, false)))
+			save_client(c, k, survives);
+	}
 }
 
-static int restore_client(struct rf_control *c, uint32_t i, struct rf_client_checkpoint s)
+static int restore_client(struct rf_control *c, uint32_t slot, struct rf_client_checkpoint s)
 {
-	struct epoll_event e = {.events = EPOLLIN, .data.u32 = i};
-	struct client *k = &c->client[i];
+	struct client *k = rf_client_create(c, s.fd);
+	struct epoll_event e = {.events = EPOLLIN};
 
+	if (!k)
+		return -EMFILE;
 	*k = (struct client){.fd = s.fd,
+			     .slot = &c->slot[slot],
 			     .is_root = s.is_root,
 			     .watch = s.watch,
 			     .run = s.run,
@@ -77,12 +138,16 @@ static int restore_client(struct rf_control *c, uint32_t i, struct rf_client_che
 			     .volume = s.volume,
 			     .begun = s.begun,
 			     .epoch = s.epoch,
-			     .last_request_ns = rf_boot_ns(),
-			     .pending_event.epoch = s.epoch};
+			     .last_request_ns = rf_boot_ns()};
+	*k->slot = (struct client_slot){.client = k, .pending_event.epoch = s.epoch};
 	if (k->run)
-		snprintf(k->pending_event.volume, sizeof(k->pending_event.volume), "%s",
-			 c->ops.volume_name(c->ops.ctx, (uint32_t)k->volume));
-	rf_client_save_checkpoint(c, k);
+		snprintf(k->slot->pending_event.volume, sizeof(k->slot->pending_event.volume),
+			 "%s", c->ops.volume_name(c->ops.ctx, (uint32_t)k->volume));
+	if (k->watch || k->run)
+		rf_client_save_checkpoint(c, k);
+	else
+		rf_client_release_slot(c, k);
+	e.data.u32 = (uint32_t)(k - c->client);
 	return epoll_ctl(c->epoll, EPOLL_CTL_ADD, k->fd, &e) < 0 ? -errno : 0;
 }
 
@@ -91,14 +156,14 @@ int rf_clients_restore(struct rf_control *c)
 	int rc = 0;
 
 	c->sequence = c->ops.checkpoint->sequence;
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX && !rc; i++)
+	for (uint32_t i = 0; i < RF_CONTROL_SLOTS && !rc; i++)
 		if (c->ops.checkpoint->client[i].fd >= 0)
 			rc = restore_client(c, i, c->ops.checkpoint->client[i]);
 	return rc;
 }
 
 /* A socket that was never connected reports a hangup, like one whose peer has closed it. */
-void rf_control_restore_session(struct rf_control *c, uint32_t client, uint32_t volume,
+void rf_control_restore_session(struct rf_control *c, uint32_t slot, uint32_t volume,
 				uint64_t epoch)
 {
 	const struct rf_client_checkpoint s = {
@@ -110,7 +175,7 @@ void rf_control_restore_session(struct rf_control *c, uint32_t client, uint32_t 
 		.epoch = epoch};
 
 	if (s.fd >= 0)
-		restore_client(c, client, s);
+		restore_client(c, slot, s);
 }
 
 /* dup3() keeps the number under which the checkpoint lists the session's descriptor. */

@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/helper.h"
 #include "client.h"
 #include "ringfence/error.h"
 
@@ -66,7 +67,7 @@ static void expire_waiting_clients(struct rf_control *c)
 	uint64_t now = rf_boot_ns(), ticks;
 
 	(void)!read(c->timer, &ticks, sizeof(ticks));
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+	for (uint32_t i = 0; i < c->end; i++) {
 		struct client *k = &c->client[i];
 
 		if (k->fd < 0 || !k->waiting_verb || !k->wait_deadline_ns ||
@@ -89,7 +90,10 @@ static void read_client_requests(struct rf_control *c, struct client *k)
 		ssize_t n;
 
 		memset(q, 0, sizeof(*q));
-		n = recv(k->fd, &c->request, sizeof(c->request), MSG_DONTWAIT | MSG_TRUNC);
+		/* close() can block on a file of FUSE, so only root may pass a descriptor. */
+		c->request_fd = -1;
+		n = rf_packet_try_receive(k->fd, &c->request, sizeof(c->request),
+					  &c->request_fd, k->is_root);
 		if (n < 0 && (errno == EAGAIN || errno == EINTR))
 			return;
 		if (n <= 0) {
@@ -104,6 +108,8 @@ static void read_client_requests(struct rf_control *c, struct client *k)
 			rf_client_send_done(k, RF_EXIT_BAD_VALUE, "%s", problem);
 			k->is_disconnected = true;
 		}
+		if (c->request_fd >= 0)
+			close(rf_control_take_fd(c));
 	}
 }
 
@@ -132,13 +138,14 @@ static void handle_client_events(struct rf_control *c, struct client *k, uint32_
 
 static void close_disconnected_clients(struct rf_control *c)
 {
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+	for (uint32_t i = 0; i < c->end; i++) {
 		struct client *k = &c->client[i];
 
 		if (k->fd < 0 || !k->is_disconnected)
 			continue;
 		if (!k->run || !c->ops.may_close_session ||
-		    c->ops.may_close_session(c->ops.ctx, i, (uint32_t)k->volume))
+		    c->ops.may_close_session(c->ops.ctx, rf_client_get_slot(c, k),
+					     (uint32_t)k->volume))
 			rf_client_close(c, k);
 		else /* The end of file would make the event loop spin. */
 			epoll_ctl(c->epoll, EPOLL_CTL_DEL, k->fd, NULL);
@@ -207,7 +214,8 @@ int rf_control_open(struct rf_control **control, const char *path, gid_t gid,
 	c->ops = *ops;
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
 		c->client[i].fd = -1;
-	c->listen = -1;
+	c->capacity = rf_clients_get_capacity();
+	c->listen = c->request_fd = -1;
 	c->spare_fd = eventfd(0, EFD_CLOEXEC);
 	c->epoll = epoll_create1(EPOLL_CLOEXEC);
 	c->timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
@@ -243,7 +251,7 @@ void rf_control_close(struct rf_control *c)
 	/* Remove the socket first, so that a client cannot reconnect to the closing server. */
 	if (c->path[0])
 		unlink(c->path);
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+	for (uint32_t i = 0; i < c->end; i++)
 		if (c->client[i].fd >= 0)
 			close(c->client[i].fd);
 	if (c->listen >= 0)

@@ -24,12 +24,14 @@
  * The fuzz test overrides these connection limits with lower values, so that it can reach them.
  */
 #ifndef RF_CONTROL_CLIENTS_MAX
-#define RF_CONTROL_CLIENTS_MAX 320u
+#define RF_CONTROL_CLIENTS_MAX 2048u
 /*
- * The maximum number of long-lived clients (`ringfence events`, `ringfence run`). It is enough
- * for one client on each of the 256 possible volumes, and 32 more.
+ * The number of slots, which are the entries of the checkpoint. Only a subscriber needs one:
+ * `ringfence events`, `ringfence run` or a session of a pool.
  */
-#define RF_CONTROL_SUBSCRIBERS_MAX 288u
+#define RF_CONTROL_SLOTS 320u
+/* Sessions leave the remaining slots to volumes. */
+#define RF_CONTROL_SESSIONS_MAX 288u
 #endif
 #define RF_CONTROL_VOLUMES_MAX 256u
 
@@ -77,7 +79,7 @@ struct rf_control_checkpoint {
 		 */
 		int32_t fd, volume;
 		bool is_root, watch, run, begun, is_guard;
-	} client[RF_CONTROL_CLIENTS_MAX];
+	} client[RF_CONTROL_SLOTS];
 };
 
 struct rf_control_ops {
@@ -171,25 +173,27 @@ struct rf_control_ops {
 	 */
 	int (*reload)(void *ctx);
 	/*
-	 * The next five callbacks serve pools. They identify a connection by an index below
-	 * RF_CONTROL_CLIENTS_MAX, and are NULL while the daemon waits for its storage.
+	 * The next six callbacks serve pools, and are NULL while the daemon waits for its
+	 * storage. They identify a session by its slot, and the connection of a request by an
+	 * index below RF_CONTROL_CLIENTS_MAX.
 	 *
-	 * Make a connection a session. Returns false if the volume or the ID is invalid.
+	 * Open a session. Returns false if the volume or the ID is invalid.
 	 */
-	bool (*open_session)(void *ctx, uint32_t client, uint32_t volume, uint64_t id,
+	bool (*open_session)(void *ctx, uint32_t slot, uint32_t volume, uint64_t id,
 			     uint32_t pid);
-	/* Return the connection of a session that can reconnect, or -1. */
+	/* Return the slot of a session that can reconnect, or -1. */
 	int (*find_session)(void *ctx, uint32_t volume, uint64_t id);
-	/* Start a request. The daemon calls rf_control_finish_request() at once or later. */
-	void (*serve_pool_request)(void *ctx, uint32_t client,
-				   const struct rf_ctl_request *request,
-				   const struct rf_ctl_lock_arg *lock);
 	/*
 	 * Return false to keep a disconnected session of the volume, and thus its locks. The
 	 * server repeats the call after rf_control_wake().
 	 */
-	bool (*may_close_session)(void *ctx, uint32_t client, uint32_t volume);
-	/* Discard the session or the pending request after a disconnect or a timeout. */
+	bool (*may_close_session)(void *ctx, uint32_t slot, uint32_t volume);
+	void (*close_session)(void *ctx, uint32_t slot, uint32_t volume);
+	/* Start a request. The daemon calls rf_control_finish_request() at once or later. */
+	void (*serve_pool_request)(void *ctx, uint32_t client,
+				   const struct rf_ctl_request *request,
+				   const struct rf_ctl_lock_arg *lock);
+	/* Discard the pending request after a disconnect or a timeout. */
 	void (*drop_pool_client)(void *ctx, uint32_t client);
 	/*
 	 * The list of clients that is preserved across a daemon restart, or NULL.
@@ -288,12 +292,21 @@ void rf_control_finish_request(struct rf_control *control, uint32_t client, uint
 			       const char *format, ...) __attribute__((format(printf, 4, 5)));
 /* Return true if the client has not read all rows that were sent to it. */
 bool rf_control_has_unread_rows(const struct rf_control *control, uint32_t client);
-/* Return true if the connection is open and has registered with RUN or SESSION. */
-bool rf_control_is_run_client(const struct rf_control *control, uint32_t client);
+/* Send a row together with a descriptor, which stays open. */
+void rf_control_send_fd(struct rf_control *control, uint32_t client, void *row, size_t bytes,
+			int fd);
+/* Return the descriptor of the request that is being served, or -1. The caller closes it. */
+int rf_control_take_fd(struct rf_control *control);
+/* Return the process that has opened the connection, or 0 if it is not visible. */
+uint32_t rf_control_get_pid(const struct rf_control *control, uint32_t client);
+/* Return true if the slot has a client that has registered with RUN or SESSION. */
+bool rf_control_is_run_client(const struct rf_control *control, uint32_t slot);
+/* Return true if that client has begun its work, and has not confirmed its stop. */
+bool rf_control_has_begun(const struct rf_control *control, uint32_t slot);
 /* Return true if the server would refuse a further session. */
-bool rf_control_is_full(const struct rf_control *control);
-/* Make an unused entry the disconnected client of a session that has begun in `epoch`. */
-void rf_control_restore_session(struct rf_control *control, uint32_t client, uint32_t volume,
+bool rf_control_is_full(struct rf_control *control);
+/* Give an unused slot to the disconnected client of a session that has begun in `epoch`. */
+void rf_control_restore_session(struct rf_control *control, uint32_t slot, uint32_t volume,
 				uint64_t epoch);
 
 /* ---- daemon restart (saved_clients.c) ---- */

@@ -102,7 +102,7 @@ void rf_client_serve_state_request(struct rf_control *c, struct client *k,
  */
 static void resume_deferred_clients(struct rf_control *c, uint32_t volume)
 {
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+	for (uint32_t i = 0; i < c->end; i++) {
 		struct client *k = &c->client[i];
 
 		if (k->fd >= 0 && k->is_deferred && k->deferred_volume == volume)
@@ -119,7 +119,7 @@ static void resume_deferred_clients(struct rf_control *c, uint32_t volume)
 void rf_control_finish_read(struct rf_control *c, uint32_t volume)
 {
 	c->volume[volume].reading = false;
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+	for (uint32_t i = 0; i < c->end; i++) {
 		struct client *k = &c->client[i];
 		struct rf_ctl_request q = {.verb = (uint16_t)k->waiting_verb};
 		char text[RF_CTL_TEXT_BYTES] = "";
@@ -141,7 +141,7 @@ void rf_control_finish_commit(struct rf_control *c, uint32_t volume, uint32_t co
 			      const char *text)
 {
 	c->volume[volume].pending = false;
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+	for (uint32_t i = 0; i < c->end; i++) {
 		struct client *k = &c->client[i];
 
 		if (k->fd < 0 || !k->waiting_verb || k->wait_volume != volume ||

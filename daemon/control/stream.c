@@ -36,10 +36,10 @@ static void send_next_step(struct rf_control *c, struct client *k)
 
 bool rf_control_continue_stream(struct rf_control *c)
 {
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+	for (uint32_t i = 0; i < c->end; i++) {
 		struct client *k;
 
-		c->last_streamed = (c->last_streamed + 1) % RF_CONTROL_CLIENTS_MAX;
+		c->last_streamed = (c->last_streamed + 1) % c->end;
 		k = &c->client[c->last_streamed];
 		if (k->is_writable && !k->is_disconnected) {
 			send_next_step(c, k);

@@ -59,7 +59,7 @@ static const char *find_blocking_cause(const struct volume_state *m)
 		       "another host. Check the paths and the log of the array.";
 	if (has_luns(m) && is_writeback_overdue(m))
 		return "The writeback of the page cache does not end, so this host cannot "
-		       "release some locks. Check the LUNs and the process ringfence-sync.";
+		       "release some locks. Check the LUNs and the processes ringfence-cache.";
 	if (p->daemon->is_control_full)
 		return "ringfenced has reached its limit of clients, so no further program can "
 		       "get a lock. Stop some of the programs that `ringfence locks` lists.";

@@ -14,9 +14,13 @@
 #define PROBE_NS (2000 * RF_MS_NS)
 /* No event reports that a row was read, so an offer is polled, at first after this time. */
 #define OFFER_POLL_NS 50000u
-
-static_assert(ACQUISITIONS_MAX >= RF_CONTROL_CLIENTS_MAX,
-	      "a request must not wait behind requests for other locks");
+/* Further requests do not wait in the core, so that an operation is left for a free lock. */
+#define WAITING_OPERATIONS_MAX 304u
+/* The probes of all waiters are sent together, at a multiple of this time. */
+#define PROBE_GRID_NS (250 * RF_MS_NS)
+/* An offer ends after this time if the cache is not prepared, although no LUN has stalled. */
+#define PREPARE_NS (30000 * RF_MS_NS)
+#define FIRST_WAITERS 256u
 
 /* ---- The table of the local owners of a pool's locks ---- */
 
@@ -72,18 +76,17 @@ static bool set_owner(struct rf_lock_owners *t, const struct rf_ctl_lock_arg *lo
 const struct rf_lock_session *rf_owners_find_session(const struct rf_lock_owners *t,
 						     uint64_t id)
 {
-	for (uint32_t i = 0; id != RF_ORPHAN && i < RF_CONTROL_CLIENTS_MAX; i++)
+	for (uint32_t i = 0; id != RF_ORPHAN && i < RF_CONTROL_SLOTS; i++)
 		if (t->session[i].id == id)
 			return &t->session[i];
 	return NULL;
 }
 
-bool rf_owners_has_locks(const struct rf_lock_owners *t, uint32_t client,
-			 bool counts_persistent)
+bool rf_owners_has_locks(const struct rf_lock_owners *t, uint32_t slot, bool counts_persistent)
 {
 	for (const struct rf_lock_owner *o = t->owner;
-	     t->session[client].id && o < t->owner + t->end; o++)
-		if (o->mode != RF_MODE_NONE && o->session == t->session[client].id &&
+	     t->session[slot].id && o < t->owner + t->end; o++)
+		if (o->mode != RF_MODE_NONE && o->session == t->session[slot].id &&
 		    (counts_persistent || !o->is_persistent))
 			return true;
 	return false;
@@ -125,7 +128,10 @@ static void detach_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w)
 
 	if (w->is_queued)
 		TAILQ_REMOVE(&a->queue, w, link);
+	if (w->place)
+		a->place[w->place - 1] = RF_PLACE_LEFT;
 	w->is_queued = false;
+	w->place = 0;
 	if (op && op->waiter == w && w->is_offered)
 		free_operation(a, op);
 	else if (op && op->waiter == w)
@@ -179,7 +185,8 @@ static void submit_operation(struct rf_arbiter *a, const char name[RF_LOCK_NAME_
 	*op = (struct rf_lock_operation){.mode = mode, .acquires = acquires, .waiter = w};
 	memcpy(op->name, name, sizeof(op->name));
 	if (acquires) {
-		request.waits = w->until_ns > w->arrived_ns;
+		request.waits =
+			w->until_ns > w->arrived_ns && a->operations < WAITING_OPERATIONS_MAX;
 		request.joins = mode == held;
 		request.spares_readers = is_lvm_metadata_lock(name);
 		request.waited_ms = (a->now_ns - w->arrived_ns) / RF_MS_NS;
@@ -199,10 +206,11 @@ static void cancel_operation(struct rf_arbiter *a, struct rf_lock_operation *op)
 				       .id = (uint64_t)(op - a->operation), .cancels = true});
 }
 
-static bool is_session_valid(const struct rf_arbiter *a, const struct rf_lock_waiter *w)
+static bool is_request_valid(const struct rf_arbiter *a, const struct rf_lock_waiter *w)
 {
 	return w->epoch && w->epoch == a->owners->epoch &&
-	       rf_owners_find_session(a->owners, w->lock.session);
+	       (w->flags & RF_CTL_DETACHABLE ||
+		rf_owners_find_session(a->owners, w->lock.session));
 }
 
 /* Return 0 or an errno. A request that is repeated after a restart finds its own lock. */
@@ -277,7 +285,8 @@ static uint32_t find_earlier_mode(const struct rf_arbiter *a, const struct rf_lo
 {
 	for (const struct rf_lock_waiter *e = TAILQ_FIRST(&a->queue); e != w;
 	     e = TAILQ_NEXT(e, link))
-		if (e->reported_error && rf_modes_conflict(e->lock.mode, w->lock.mode) &&
+		if (e->hash == w->hash && e->reported_error &&
+		    rf_modes_conflict(e->lock.mode, w->lock.mode) &&
 		    !strcmp(e->lock.name, w->lock.name))
 			return e->lock.mode;
 	return RF_MODE_NONE;
@@ -290,7 +299,7 @@ static bool is_unresponsive(struct rf_arbiter *a, struct rf_lock_waiter *w)
 
 	if (!w->probed_ns)
 		w->probed_ns = a->now_ns;
-	if (!w->is_probed || a->now_ns - w->probed_ns < PROBE_NS)
+	if (!(w->flags & RF_CTL_PROBED) || a->now_ns - w->probed_ns < PROBE_NS)
 		return false;
 	if (a->ops->has_unread_rows(a->ctx, client))
 		return true;
@@ -299,22 +308,89 @@ static bool is_unresponsive(struct rf_arbiter *a, struct rf_lock_waiter *w)
 	return false;
 }
 
+/* Return true while a request waits for RF_SYNC_* work. */
+static bool awaits_sync(struct rf_arbiter *a, struct rf_lock_waiter *w, unsigned work)
+{
+	const uint32_t client = (uint32_t)(w - a->waiter);
+
+	if (!work || w->is_synced || a->ops->sync(a->ctx, client, work)) {
+		w->sync_work = 0;
+		return false;
+	}
+	if (!w->sync_work)
+		w->sync_ns = w->progress_ns = a->now_ns;
+	w->sync_work = work;
+	if (a->now_ns - w->progress_ns >= PROBE_GRID_NS / 2 &&
+	    !a->ops->has_unread_rows(a->ctx, client)) {
+		w->progress_ns = a->now_ns;
+		a->ops->probe(a->ctx, client, EALREADY);
+	}
+	return true;
+}
+
+/* Return the RF_SYNC_* work for a request that needs no other host's consent. */
+static unsigned get_local_work(const struct rf_lock_waiter *w, const struct rf_lock_match *m)
+{
+	const struct rf_lock_owner *o = m->own
+						?: w->lock.flags & RF_CTL_LOCK_ORPHAN
+						   ? m->orphan
+						   : NULL;
+
+	if (!o || w->lock.mode > o->mode)
+		return 0;
+	return (w->lock.mode < o->mode && m->own ? RF_SYNC_SETTLE : 0) |
+	       (w->lock.mode && w->flags & RF_CTL_BUFFERED ? RF_SYNC_PREPARE : 0);
+}
+
+/* Grant a lock whose offer the client has read, or pass it on (rule LOCK_OFFER). */
+static void complete_offer(struct rf_arbiter *a, struct rf_lock_waiter *w)
+{
+	const bool has_session = rf_owners_find_session(a->owners, w->lock.session);
+
+	if (has_session &&
+	    !awaits_sync(a, w, w->flags & RF_CTL_BUFFERED ? RF_SYNC_PREPARE : 0)) {
+		grant_lock(a, w);
+		return;
+	}
+	if (has_session && a->now_ns - w->sync_ns >= PROBE_NS)
+		a->is_cache_stalled = a->ops->has_stalled_lun(a->ctx);
+	if (!has_session || a->is_cache_stalled || a->now_ns - w->sync_ns >= PREPARE_NS)
+		finish_waiter(a, w, (struct rf_lock_outcome){.error = EBUSY});
+}
+
+/* Start a request for a lock that has no operation and no conflicting local owner. */
+static void start_request(struct rf_arbiter *a, struct rf_lock_waiter *w,
+			  const struct rf_lock_match *m)
+{
+	const uint32_t earlier = m->own ? RF_MODE_NONE : find_earlier_mode(a, w);
+
+	if (earlier)
+		block_waiter(a, w,
+			     (struct rf_lock_outcome){
+				     .error = EAGAIN, .mode = earlier, .is_waiter = true});
+	else
+		change_host_mode(a, w, m);
+}
+
 static void serve_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w)
 {
 	const struct rf_lock_match m = rf_owners_find(a->owners, w->lock.name, w->lock.session);
 	struct rf_lock_operation *op = find_operation(a, w->lock.name);
-	const uint32_t earlier = m.own ? RF_MODE_NONE : find_earlier_mode(a, w);
 
-	if (!is_session_valid(a, w)) {
+	if (!is_request_valid(a, w)) {
 		finish_waiter(a, w, (struct rf_lock_outcome){.error = ESTALE});
 	} else if (w->is_offered &&
-		   !a->ops->has_unread_rows(a->ctx, (uint32_t)(w - a->waiter))) {
-		grant_lock(a, w);
-	} else if (is_unresponsive(a, w)) {
+		   (w->sync_work ||
+		    !a->ops->has_unread_rows(a->ctx, (uint32_t)(w - a->waiter)))) {
+		complete_offer(a, w);
+	} else if (is_unresponsive(a, w) ||
+		   (a->is_cache_stalled && w->flags & RF_CTL_BUFFERED && !m.own)) {
 		finish_waiter(a, w, (struct rf_lock_outcome){.error = EBUSY});
 	} else if (op && op->waiter == w) {
 		if (op->obstacle.error)
 			block_waiter(a, w, op->obstacle);
+	} else if (awaits_sync(a, w, get_local_work(w, &m))) {
+		return;
 	} else if (w->lock.flags & RF_CTL_LOCK_ORPHAN) {
 		finish_waiter(a, w,
 			      (struct rf_lock_outcome){.error = adopt_orphan(a, &w->lock, &m)});
@@ -324,12 +400,8 @@ static void serve_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w)
 		finish_waiter(a, w, (struct rf_lock_outcome){.error = ENOLCK});
 	} else if (op) {
 		follow_operation(a, w, &m, op);
-	} else if (earlier) {
-		block_waiter(a, w,
-			     (struct rf_lock_outcome){
-				     .error = EAGAIN, .mode = earlier, .is_waiter = true});
 	} else {
-		change_host_mode(a, w, &m);
+		start_request(a, w, &m);
 	}
 	w->needs_place |= w->reported_error && (!op || op->waiter != w);
 }
@@ -359,57 +431,115 @@ static bool release_surplus_lock(struct rf_arbiter *a, uint32_t bucket)
 	return false;
 }
 
-/* Let other hosts see a request that waits for local programs (rule LOCK_QUEUE). */
-static void update_place(struct rf_arbiter *a, uint32_t client)
+/*
+ * Let other hosts see a request that waits for local programs (rule LOCK_QUEUE). It gets the
+ * first free place from `id` on. Returns false if there is none.
+ */
+static bool publish_place(struct rf_arbiter *a, struct rf_lock_waiter *w, uint32_t id)
 {
-	const struct rf_lock_waiter *w = &a->waiter[client];
-	const uint64_t placed_ns = w->is_queued && w->needs_place ? w->arrived_ns : 0;
-	struct rf_core_lock_request request = {
-		.id = client, .name = w->lock.name, .sets_place = true};
+	while (id < RF_CORE_LOCK_REQUESTS && a->place[id] != RF_PLACE_FREE)
+		id++;
+	if (id == RF_CORE_LOCK_REQUESTS)
+		return false;
+	a->place[id] = RF_PLACE_USED;
+	w->place = id + 1;
+	a->ops->submit(a->ctx, &(struct rf_core_lock_request){
+				       .id = id,
+				       .name = w->lock.name,
+				       .mode = w->lock.mode,
+				       .sets_place = true,
+				       .waited_ms = (a->now_ns - w->arrived_ns) / RF_MS_NS});
+	return true;
+}
 
-	if (a->placed_ns[client] == placed_ns)
-		return;
-	if (a->placed_ns[client])
-		a->ops->submit(a->ctx, &request);
-	a->placed_ns[client] = placed_ns;
-	request.mode = w->lock.mode;
-	request.waited_ms = (a->now_ns - placed_ns) / RF_MS_NS;
-	if (placed_ns)
-		a->ops->submit(a->ctx, &request);
+static void remove_left_places(struct rf_arbiter *a)
+{
+	for (uint32_t id = 0; id < RF_CORE_LOCK_REQUESTS; id++)
+		if (a->place[id] == RF_PLACE_LEFT) {
+			a->place[id] = RF_PLACE_FREE;
+			a->ops->submit(a->ctx,
+				       &(struct rf_core_lock_request){
+					       .id = id, .name = "", .sets_place = true});
+		}
 }
 
 /* Return the time at which a queued request must be examined again. */
 static uint64_t get_due_ns(const struct rf_arbiter *a, const struct rf_lock_waiter *w)
 {
+	const uint64_t next_tick_ns = roundup(a->now_ns + 1, PROBE_GRID_NS);
+
+	if (w->sync_work)
+		return next_tick_ns;
 	if (w->is_offered)
 		return a->now_ns + OFFER_POLL_NS +
 		       (a->now_ns - (w->probed_ns ?: a->now_ns)) / 4;
 	return MIN(w->until_ns > a->now_ns ? w->until_ns : UINT64_MAX,
-		   w->is_probed ? w->probed_ns + PROBE_NS : UINT64_MAX);
+		   w->flags & RF_CTL_PROBED ? roundup(w->probed_ns + PROBE_NS, PROBE_GRID_NS)
+					    : UINT64_MAX);
+}
+
+/*
+ * Return true if a request cannot proceed before `first`, which is an earlier request for the
+ * same mode of the same lock. Such a request costs no search.
+ */
+static bool is_behind(const struct rf_arbiter *a, const struct rf_lock_waiter *w,
+		      const struct rf_lock_waiter *first)
+{
+	return first && first->is_queued && (first->reported_error || first->is_offered) &&
+	       first->needs_place && first->lock.mode == w->lock.mode && w->reported_error &&
+	       w->flags & RF_CTL_DETACHABLE && !w->is_offered && !w->sync_work &&
+	       w->epoch == a->owners->epoch && a->now_ns < w->until_ns &&
+	       !strcmp(first->lock.name, w->lock.name);
+}
+
+/* Serve each queued request. Returns the time at which the first must be examined again. */
+static uint64_t serve_queue(struct rf_arbiter *a)
+{
+	struct rf_lock_waiter *next, *first_waiters[FIRST_WAITERS] = {0};
+	uint64_t next_ns = UINT64_MAX;
+	bool has_places = true;
+
+	for (struct rf_lock_waiter *w = TAILQ_FIRST(&a->queue); w; w = next) {
+		struct rf_lock_waiter **first =
+			&first_waiters[(w->hash + w->lock.mode) % FIRST_WAITERS];
+
+		next = TAILQ_NEXT(w, link);
+		if (!w->until_ns) {
+			w->arrived_ns = a->now_ns;
+			w->until_ns = w->lock.wait_ms == UINT32_MAX
+					      ? UINT64_MAX
+					      : a->now_ns + w->lock.wait_ms * RF_MS_NS;
+		}
+		if (!is_behind(a, w, *first))
+			serve_waiter(a, w);
+		else if (is_unresponsive(a, w))
+			finish_waiter(a, w, (struct rf_lock_outcome){.error = EBUSY});
+		if (w->is_queued && w->needs_place && !is_behind(a, w, *first)) {
+			*first = w;
+			if (!w->place)
+				publish_place(a, w, 0);
+		} else if (w->is_queued && w->needs_place && !w->place && has_places) {
+			/* The waiters for one lock must leave places to those for other locks.
+			 */
+			has_places = publish_place(a, w, RF_CORE_LOCK_REQUESTS / 2);
+		}
+		if (w->is_queued)
+			next_ns = MIN(next_ns, get_due_ns(a, w));
+		else if (w->is_offered)
+			next_ns =
+				a->now_ns; /* Earlier requests may have waited for this one. */
+	}
+	return next_ns;
 }
 
 uint64_t rf_arbiter_advance(struct rf_arbiter *a, uint64_t now_ns)
 {
-	uint64_t next_ns = UINT64_MAX;
-	struct rf_lock_waiter *next;
+	uint64_t next_ns;
 
 	a->now_ns = now_ns;
-	for (struct rf_lock_waiter *w = TAILQ_FIRST(&a->queue); w; w = next) {
-		next = TAILQ_NEXT(w, link);
-		if (!w->until_ns) {
-			w->arrived_ns = now_ns;
-			w->until_ns = w->lock.wait_ms == UINT32_MAX
-					      ? UINT64_MAX
-					      : now_ns + w->lock.wait_ms * RF_MS_NS;
-		}
-		serve_waiter(a, w);
-		if (w->is_queued)
-			next_ns = MIN(next_ns, get_due_ns(a, w));
-		else if (w->is_offered)
-			next_ns = now_ns; /* Earlier requests may have waited for this one. */
-	}
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
-		update_place(a, i);
+	a->is_cache_stalled = a->is_cache_stalled && a->ops->has_stalled_lun(a->ctx);
+	next_ns = serve_queue(a);
+	remove_left_places(a);
 	for (uint32_t i = 0; a->operations && i < RF_CORE_LOCK_REQUESTS; i++)
 		if (a->operation[i].name[0] && !a->operation[i].waiter)
 			cancel_operation(a, &a->operation[i]);
@@ -445,22 +575,37 @@ void rf_arbiter_enqueue(struct rf_arbiter *a, uint32_t client, const struct rf_c
 
 	rf_assert(!w->is_queued);
 	*w = (struct rf_lock_waiter){.is_queued = true,
-				     .is_probed = q->node & RF_CTL_PROBED,
+				     .flags = q->node,
+				     .hash = rf_lock_name_hash(lock->name),
 				     .epoch = q->epoch,
 				     .lock = *lock};
 	TAILQ_INSERT_TAIL(&a->queue, w, link);
+	/* Only an offer gives the client the opportunity to open its session. */
+	if (!(w->flags & RF_CTL_PROBED) || !lock->mode || lock->flags & RF_CTL_LOCK_ORPHAN)
+		w->flags &= ~RF_CTL_DETACHABLE;
+	if (w->flags & RF_CTL_DETACHABLE)
+		a->ops->probe(a->ctx, client, ENOTCONN);
 }
 
 void rf_arbiter_drop_client(struct rf_arbiter *a, uint32_t client)
 {
-	struct rf_lock_owners *t = a->owners;
-	const uint64_t id = t->session[client].id;
-
 	detach_waiter(a, &a->waiter[client]);
-	/*
-	 * Close the session of the control connection, if it has one. Its persistent locks
-	 * become orphans. Each other lock is removed.
-	 */
+}
+
+void rf_arbiter_on_synced(struct rf_arbiter *a, uint32_t client, bool has_failed)
+{
+	struct rf_lock_waiter *w = &a->waiter[client];
+
+	w->is_synced = true;
+	if (has_failed)
+		detach_waiter(a, w);
+}
+
+void rf_arbiter_close_session(struct rf_arbiter *a, uint32_t slot)
+{
+	struct rf_lock_owners *t = a->owners;
+	const uint64_t id = t->session[slot].id;
+
 	for (uint32_t i = 0; id && i < t->end; i++) {
 		struct rf_lock_owner *o = &t->owner[i];
 
@@ -473,7 +618,7 @@ void rf_arbiter_drop_client(struct rf_arbiter *a, uint32_t client)
 			mark_possible_surplus(a, t->name[i]);
 		}
 	}
-	PUBLISH(t->session[client].id, 0);
+	PUBLISH(t->session[slot].id, 0);
 }
 
 void rf_arbiter_on_reply(struct rf_arbiter *a, const struct rf_core_lock_reply *reply)
@@ -497,9 +642,12 @@ void rf_arbiter_on_reply(struct rf_arbiter *a, const struct rf_core_lock_reply *
 	op->obstacle = failure;
 	if (reply->is_interim)
 		return;
-	if (w && w->is_probed && acquires && !failure.error) {
+	if (w && w->flags & (RF_CTL_PROBED | RF_CTL_BUFFERED) && acquires && !failure.error) {
 		w->is_offered = true;
+		w->is_synced = false;
 		w->probed_ns = 0;
+		if (!(w->flags & RF_CTL_PROBED))
+			return;
 		a->ops->probe(a->ctx, (uint32_t)(w - a->waiter), EINPROGRESS);
 		a->ops->probe(a->ctx, (uint32_t)(w - a->waiter), EAGAIN);
 		return;
@@ -507,7 +655,7 @@ void rf_arbiter_on_reply(struct rf_arbiter *a, const struct rf_core_lock_reply *
 	free_operation(a, op);
 	if (!w)
 		return;
-	if (!is_session_valid(a, w) || reply->result == RF_CORE_LOCK_NO_LEASE)
+	if (!is_request_valid(a, w) || reply->result == RF_CORE_LOCK_NO_LEASE)
 		finish_waiter(a, w, (struct rf_lock_outcome){.error = ESTALE});
 	else if (acquires && !failure.error)
 		grant_lock(a, w);

@@ -29,10 +29,13 @@
 struct rf_lock_session {
 	uint64_t id; /* 0 = the entry is unused. */
 	uint32_t pid;
-	uint8_t has_byte;     /* The program has locked its byte of RF_CTL_SESSIONS_SUFFIX. */
-	uint8_t was_cut;      /* A restart of the daemon has closed the connection. */
-	uint16_t is_buffered; /* The session may have left dirty pages on the devices. */
+	uint8_t has_byte; /* The program has locked its byte of RF_CTL_SESSIONS_SUFFIX. */
+	uint8_t was_cut;  /* A restart of the daemon has closed the connection. */
+	uint16_t flags;   /* RF_SESSION_* */
 };
+
+#define RF_SESSION_BUFFERED 0x1u /* The session may have left dirty pages on the devices. */
+#define RF_SESSION_JOB 0x2u      /* The session lasts until a control group is empty. */
 
 struct rf_lock_owner {
 	uint64_t session;
@@ -45,8 +48,8 @@ struct rf_lock_owners {
 	uint64_t epoch; /* Epoch of the lease that the locks depend on; 0 = no active lease. */
 	uint32_t end;   /* All entries from this index on are unused. */
 	uint32_t reserved;
-	/* The index is that of the control connection, which a restart preserves. */
-	struct rf_lock_session session[RF_CONTROL_CLIENTS_MAX];
+	/* The index is the slot of the control connection, which a restart preserves. */
+	struct rf_lock_session session[RF_CONTROL_SLOTS];
 	struct rf_lock_owner owner[RF_HOST_LOCKS_MAX];
 	char name[RF_HOST_LOCKS_MAX][RF_LOCK_NAME_BYTES];
 };
@@ -67,9 +70,8 @@ struct rf_lock_match rf_owners_find(struct rf_lock_owners *table, const char *na
 /* Return the open session with this ID, or NULL. */
 const struct rf_lock_session *rf_owners_find_session(const struct rf_lock_owners *table,
 						     uint64_t id);
-/* Return true if the session of a control connection holds a lock. */
-bool rf_owners_has_locks(const struct rf_lock_owners *t, uint32_t client,
-			 bool counts_persistent);
+/* Return true if the session in a slot holds a lock. */
+bool rf_owners_has_locks(const struct rf_lock_owners *t, uint32_t slot, bool counts_persistent);
 
 struct rf_lock_outcome {
 	int error; /* 0, or a positive errno as documented for ringfence_lock(). */
@@ -80,6 +82,10 @@ struct rf_lock_outcome {
 	bool is_waiter;
 	bool is_interim; /* The request continues to wait, so the client gets no reply yet. */
 };
+
+/* The work on the LUNs that precedes a change of a lock (rule LOCK_WRITEBACK). */
+#define RF_SYNC_PREPARE 0x1u /* Drop the page cache. */
+#define RF_SYNC_SETTLE 0x2u  /* Wait for the session's processes and writes. */
 
 struct rf_arbiter_ops {
 	/* Return the result of rf_core_lock_record(). */
@@ -92,14 +98,26 @@ struct rf_arbiter_ops {
 	 */
 	void (*probe)(void *ctx, uint32_t client, int error);
 	bool (*has_unread_rows)(void *ctx, uint32_t client);
+	/*
+	 * Start the RF_SYNC_* work of a request. Returns true if none is needed. Otherwise the
+	 * arbiter repeats the call at each advance, until rf_arbiter_on_synced() is called.
+	 */
+	bool (*sync)(void *ctx, uint32_t client, unsigned work);
+	bool (*has_stalled_lun)(void *ctx);
 };
 
 struct rf_lock_waiter {
 	TAILQ_ENTRY(rf_lock_waiter) link;
 	bool is_queued;
-	bool is_probed;     /* The request has the flag RF_CTL_PROBED. */
-	bool is_offered;    /* The host has acquired the lock, and the client must accept it. */
-	bool needs_place;   /* The request has had to wait for another local program. */
+	uint32_t flags;   /* The flags in request.node, such as RF_CTL_PROBED. */
+	uint32_t hash;    /* Checksum of the lock's name. */
+	bool is_offered;  /* The host has acquired the lock, and the client must accept it. */
+	bool needs_place; /* The request has had to wait for another local program. */
+	bool is_synced;
+	unsigned sync_work; /* The RF_SYNC_* work for which the request waits; 0 = none. */
+	/* The times at which that wait began, and at which the client was last notified. */
+	uint64_t sync_ns, progress_ns;
+	uint32_t place;     /* The ID of the request's place in the core plus 1; 0 = none. */
 	uint64_t probed_ns; /* Time of the last probe, or of the arrival; 0 = now. */
 	int reported_error; /* The error of the last interim outcome; 0 = none. */
 	uint64_t epoch;
@@ -128,8 +146,9 @@ struct rf_arbiter {
 	struct rf_lock_waiter waiter[RF_CONTROL_CLIENTS_MAX];
 	struct rf_lock_operation operation[RF_CORE_LOCK_REQUESTS];
 	uint32_t operations;
-	/* For each connection, the arrival time of the place in the core; 0 = none. */
-	uint64_t placed_ns[RF_CONTROL_CLIENTS_MAX];
+	enum { RF_PLACE_FREE, RF_PLACE_USED, RF_PLACE_LEFT } place[RF_CORE_LOCK_REQUESTS];
+	/* A request was passed over for a stalled LUN, which has not recovered since. */
+	bool is_cache_stalled;
 	uint64_t now_ns; /* The time of the current rf_arbiter_advance(). */
 	bool may_have_surplus[RF_LOCK_BUCKETS_MAX];
 };
@@ -147,8 +166,12 @@ uint32_t rf_arbiter_set_epoch(struct rf_arbiter *arbiter, uint64_t epoch);
 void rf_arbiter_enqueue(struct rf_arbiter *arbiter, uint32_t client,
 			const struct rf_ctl_request *request,
 			const struct rf_ctl_lock_arg *lock);
-/* Cancel the pending request of a control connection, and close its session. */
+/* Cancel the pending request of a control connection. */
 void rf_arbiter_drop_client(struct rf_arbiter *arbiter, uint32_t client);
+/* Remove the locks of a session. Its persistent locks become orphans. */
+void rf_arbiter_close_session(struct rf_arbiter *arbiter, uint32_t slot);
+/* Report the end of the work of ops.sync. After a failure, the request changes no lock. */
+void rf_arbiter_on_synced(struct rf_arbiter *arbiter, uint32_t client, bool has_failed);
 void rf_arbiter_on_reply(struct rf_arbiter *arbiter, const struct rf_core_lock_reply *reply);
 
 #endif

@@ -15,8 +15,6 @@
 #include "service.h"
 
 #define READ_TIMEOUT_NS (5000 * RF_MS_NS)
-/* A reply ends after about this many rows, so that it fits into the socket's buffer. */
-#define PAGE_ROWS 512u
 
 struct listed_host {
 	uint64_t fenced_below;
@@ -52,28 +50,6 @@ struct rf_lock_listing *rf_listing_create(struct rf_locks *l)
 		s->super = super;
 	}
 	return s;
-}
-
-static bool matches_query(const struct rf_ctl_lock_arg *query, const char *name)
-{
-	return !*query->name || !strcmp(query->name, name);
-}
-
-static void list_local_owners(const struct rf_locks *l, uint32_t client,
-			      const struct rf_ctl_lock_arg *query)
-{
-	const struct rf_lock_owners *t = l->arbiter.owners;
-	uint32_t i = query->cursor;
-
-	for (uint32_t rows = 0; i < t->end && rows < PAGE_ROWS; i++)
-		if (t->owner[i].mode != RF_MODE_NONE && matches_query(query, t->name[i])) {
-			struct rf_ctl_holder row = rf_locks_describe_owner(l, &t->owner[i]);
-
-			rf_control_send_row(l->area->daemon->control, client, &row,
-					    sizeof(row));
-			rows++;
-		}
-	rf_locks_send_result(l, client, 0, i < t->end ? i : 0, NULL);
 }
 
 static void finish_listing(struct rf_lock_listing *s, int error, uint32_t cursor,
@@ -122,7 +98,7 @@ static void send_host_locks(struct rf_lock_listing *s, uint32_t node)
 	while (epoch >= h->fenced_below && rf_lock_record_next(h->newest, &cursor, &entry)) {
 		struct rf_ctl_holder row;
 
-		if (!matches_query(&s->query[s->client], entry.name))
+		if (!rf_locks_is_queried(&s->query[s->client], entry.name))
 			continue;
 		/* A host uses a lock before its record shows the grant (rule LOCK_WANTED). */
 		row = rf_locks_describe_host(s->locks, node, entry.name, entry.wanted);
@@ -150,7 +126,7 @@ static void send_bucket(struct rf_lock_listing *s)
 		send_host_locks(s, node);
 	if (++s->bucket == s->super->lock_buckets || *s->query[s->client].name)
 		finish_listing(s, 0, 0, NULL);
-	else if (s->rows >= PAGE_ROWS)
+	else if (s->rows >= RF_LISTING_PAGE_ROWS)
 		finish_listing(s, 0, s->bucket, NULL);
 }
 
@@ -240,9 +216,7 @@ static void advance_listing(struct rf_lock_listing *s)
 void rf_listing_request(struct rf_lock_listing *s, uint32_t client,
 			const struct rf_ctl_lock_arg *query)
 {
-	if (query->flags & RF_CTL_LOCK_LOCAL) {
-		list_local_owners(s->locks, client, query);
-	} else if (query->cursor >= s->super->lock_buckets) {
+	if (query->cursor >= s->super->lock_buckets) {
 		rf_locks_send_result(s->locks, client, 0, 0, NULL);
 	} else {
 		s->query[client] = *query;

@@ -23,12 +23,13 @@ void rf_locks_after_step(struct area_state *area);
 void rf_locks_on_core_reply(void *area, const struct rf_core_lock_reply *reply);
 
 /* These functions implement the pool callbacks of struct rf_control_ops. */
-bool rf_locks_open_session(void *daemon, uint32_t client, uint32_t volume, uint64_t id,
+bool rf_locks_open_session(void *daemon, uint32_t slot, uint32_t volume, uint64_t id,
 			   uint32_t pid);
 void rf_locks_serve_request(void *daemon, uint32_t client, const struct rf_ctl_request *request,
 			    const struct rf_ctl_lock_arg *lock);
 int rf_locks_find_session(void *daemon, uint32_t volume, uint64_t id);
-bool rf_locks_may_close_session(void *daemon, uint32_t client, uint32_t volume);
+bool rf_locks_may_close_session(void *daemon, uint32_t slot, uint32_t volume);
+void rf_locks_close_session(void *daemon, uint32_t slot, uint32_t volume);
 void rf_locks_drop_client(void *daemon, uint32_t client);
 
 /* Defines the counters that the lock service of a pool keeps for the status and the metrics. */

@@ -62,6 +62,13 @@ struct rf_ctl_holder rf_locks_describe_host(const struct rf_locks *l, uint32_t n
 	return h;
 }
 
+uint32_t rf_locks_get_session_pid(const struct rf_locks *l, const struct rf_lock_session *s)
+{
+	const struct rf_guard *g = &l->guards.guard[s - l->arbiter.owners->session];
+
+	return g->is_closing && g->job_pid ? g->job_pid : s->pid;
+}
+
 struct rf_ctl_holder rf_locks_describe_owner(const struct rf_locks *l,
 					     const struct rf_lock_owner *o)
 {
@@ -72,7 +79,7 @@ struct rf_ctl_holder rf_locks_describe_owner(const struct rf_locks *l,
 
 	h.flags = (o->is_persistent ? RF_CTL_LOCK_PERSISTENT : 0) |
 		  (session ? 0 : RF_CTL_LOCK_ORPHAN);
-	h.pid = session ? session->pid : 0;
+	h.pid = session ? rf_locks_get_session_pid(l, session) : 0;
 	return h;
 }
 
@@ -150,7 +157,7 @@ void rf_locks_report_outcome(void *locks, uint32_t client, const struct rf_ctl_l
 	if (o->error == ENOLCK || (!o->error && lock->mode == RF_MODE_NONE))
 		l->area->is_lock_table_full = o->error;
 	if (lock->mode == RF_MODE_NONE || lock->flags & RF_CTL_LOCK_ORPHAN ||
-	    (o->error == EAGAIN && lock->flags & RF_CTL_LOCK_WAIT))
+	    ((o->error == EAGAIN || o->error == EBUSY) && lock->flags & RF_CTL_LOCK_WAIT))
 		return;
 	l->counters.acquired += !o->error;
 	l->counters.conflicts += o->error == EAGAIN;

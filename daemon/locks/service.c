@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/faults/path_monitor.h"
 #include "daemon/lib/log/log.h"
 #include "service.h"
 
@@ -34,6 +35,25 @@ static bool has_unread_rows(void *locks, uint32_t client)
 {
 	return rf_control_has_unread_rows(((struct rf_locks *)locks)->area->daemon->control,
 					  client);
+}
+
+static bool has_stalled_lun(void *locks)
+{
+	const struct rf_locks *l = locks;
+
+	return rf_path_monitor_get(&l->area->daemon->volume_state[l->lease], RF_LUN_DATA)
+		->stalled_lun;
+}
+
+/* A request that has ended must not receive the reply to its work. */
+static void report_outcome(void *locks, uint32_t client, const struct rf_ctl_lock_arg *lock,
+			   const struct rf_lock_outcome *outcome)
+{
+	struct rf_locks *l = locks;
+
+	if (!outcome->is_interim && l->arbiter.waiter[client].sync_ns)
+		rf_guards_drop_client(l, client);
+	rf_locks_report_outcome(l, client, lock, outcome);
 }
 
 static void on_lock_timer(struct rf_timer *timer, uint64_t now_ns)
@@ -66,9 +86,11 @@ int rf_locks_open(struct area_state *p, void *saved, struct rf_core_config *cfg)
 {
 	static const struct rf_arbiter_ops ops = {.get_record = get_core_record,
 						  .submit = submit_to_core,
-						  .reply = rf_locks_report_outcome,
+						  .reply = report_outcome,
 						  .probe = send_probe,
-						  .has_unread_rows = has_unread_rows};
+						  .has_unread_rows = has_unread_rows,
+						  .sync = rf_guards_sync,
+						  .has_stalled_lun = has_stalled_lun};
 	struct rf_locks *l;
 
 	if (!rf_super_is_pool(&p->area.super))
@@ -85,6 +107,7 @@ int rf_locks_open(struct area_state *p, void *saved, struct rf_core_config *cfg)
 	l->arbiter.super = &p->area.super;
 	l->arbiter.owners = saved;
 	rf_arbiter_init(&l->arbiter);
+	rf_guards_init(l);
 	cfg->lock_table = l->arbiter.owners + 1;
 	l->listing = rf_listing_create(l);
 	return l->listing ? 0 : -ENOMEM;
@@ -230,12 +253,12 @@ void rf_locks_serve_request(void *daemon, uint32_t client, const struct rf_ctl_r
 					  "`ringfence status` to list the pools.",
 					  q->volume);
 	} else if (q->verb == RF_CTL_LOCK) {
-		for (uint32_t i = 0; q->node & RF_CTL_BUFFERED && i < RF_CONTROL_CLIENTS_MAX;
-		     i++)
-			if (l->arbiter.owners->session[i].id == lock->session)
-				l->arbiter.owners->session[i].is_buffered = true;
 		rf_arbiter_enqueue(&l->arbiter, client, q, lock);
 		rf_locks_wake(l);
+	} else if (q->verb == RF_CTL_JOB) {
+		rf_guards_serve_job(l, client, q);
+	} else if (q->verb == RF_CTL_HOLDERS && lock->flags & RF_CTL_LOCK_LOCAL) {
+		rf_processes_list(l, client, lock);
 	} else if (q->verb == RF_CTL_HOLDERS) {
 		rf_listing_request(l->listing, client, lock);
 	} else {
@@ -252,12 +275,10 @@ void rf_locks_drop_client(void *daemon, uint32_t client)
 
 		if (!l)
 			continue;
-		l->area->is_lock_table_full &=
-			!rf_owners_has_locks(l->arbiter.owners, client, true);
-		if (l->arbiter.owners->session[client].id ||
-		    l->arbiter.waiter[client].is_queued)
+		if (l->arbiter.waiter[client].is_queued)
 			rf_locks_wake(l);
 		rf_arbiter_drop_client(&l->arbiter, client);
+		rf_guards_drop_client(l, client);
 		rf_listing_drop_client(l->listing, client);
 		l->eviction[client].node = 0;
 	}

@@ -3,24 +3,34 @@
 #ifndef RF_DAEMON_LOCKS_SERVICE_H
 #define RF_DAEMON_LOCKS_SERVICE_H
 
+#include <string.h>
+
 #include "arbiter.h"
-#include "daemon/io/helper_client.h"
+#include "guard.h"
 #include "locks.h"
 
-struct rf_writeback {
-	struct rf_helper_client helper;
-	struct rf_writeback_reply {
-		int32_t error;   /* The errno value of a failure; 0 = all devices are written
-				    back. */
-		uint32_t device; /* The index of the device that has failed. */
-	} reply;
-	/* The progress for each closed session, by the index of its control connection. */
-	enum {
-		RF_WRITEBACK_NONE,
-		RF_WRITEBACK_NEEDED,
-		RF_WRITEBACK_RUNNING,
-		RF_WRITEBACK_DONE
-	} state[RF_CONTROL_CLIENTS_MAX];
+struct rf_guards {
+	/* The daemon's view of the guard of each session, by its slot. */
+	struct rf_guard {
+		int fd;        /* The connection, or -1. */
+		uint32_t pid;  /* The guard's process; 0 = unknown. */
+		uint32_t work; /* The RF_GUARD_* flags of the pending request; 0 = none. */
+		uint32_t
+			client; /* The connection that awaits that request, plus 1; 0 = none. */
+		uint32_t job_pid; /* A process of the job at the last check; 0 = none. */
+		bool is_closing;  /* The session's program has exited, and its last work has
+				     begun. */
+		uint32_t closing_done; /* The steps of that work that have succeeded. */
+		bool is_error_seen, has_logged, was_replaced;
+		uint64_t started_ns; /* When a guard that has not greeted yet was ordered; else
+					0. */
+		uint64_t busy_ns;    /* The first attempt of unfinished work; 0 = none. */
+		uint64_t retry_ns;   /* The earliest time of the next request. */
+	} guard[RF_CONTROL_SLOTS];
+	struct rf_helper forker;
+	int epoll; /* Covers all connections, or is -1 before the first. */
+	struct rf_op op;
+	struct rf_timer timer;
 };
 
 struct rf_locks {
@@ -31,7 +41,7 @@ struct rf_locks {
 	struct rf_timer timer; /* Runs the arbiter outside the steps of the core. */
 	struct rf_lock_counters counters;
 	struct rf_lock_listing *listing;
-	struct rf_writeback writeback;
+	struct rf_guards guards;
 	bool has_checked_sessions;
 	struct rf_timer session_timer; /* Runs while a session exists without a connection. */
 	/* For each control connection, the eviction that it waits for; node 0 = none. */
@@ -66,11 +76,21 @@ static inline void rf_locks_wake(struct rf_locks *l)
 		rf_loop_set_timer(l->area->daemon->loop, &l->timer, now_ns);
 }
 
+/* A reply ends after about this many rows, so that it fits into the socket's buffer. */
+#define RF_LISTING_PAGE_ROWS 512u
+
+static inline bool rf_locks_is_queried(const struct rf_ctl_lock_arg *query, const char *name)
+{
+	return !*query->name || !strcmp(query->name, name);
+}
+
 /* ---- results.c ---- */
 
 void rf_locks_get_host_name(const struct rf_locks *l, uint32_t node, char name[RF_HOST_BYTES]);
 struct rf_ctl_holder rf_locks_describe_host(const struct rf_locks *l, uint32_t node,
 					    const char *name, uint32_t mode);
+/* Return the session's program, or a process of its job if that program has exited. */
+uint32_t rf_locks_get_session_pid(const struct rf_locks *l, const struct rf_lock_session *s);
 struct rf_ctl_holder rf_locks_describe_owner(const struct rf_locks *l,
 					     const struct rf_lock_owner *owner);
 /* Complete a LOCK or HOLDERS request. `holder` is the host that an error concerns. */
@@ -79,6 +99,29 @@ void rf_locks_send_result(const struct rf_locks *l, uint32_t client, int error, 
 /* Count, log and send the outcome of a LOCK request. */
 void rf_locks_report_outcome(void *locks, uint32_t client, const struct rf_ctl_lock_arg *lock,
 			     const struct rf_lock_outcome *outcome);
+
+/* ---- guards.c ---- */
+
+void rf_guards_init(struct rf_locks *l);
+/* Connect each session that needs a guard to one. */
+void rf_guards_check(struct rf_locks *l);
+/* Implement rf_arbiter_ops.sync. */
+bool rf_guards_sync(void *locks, uint32_t client, unsigned sync);
+void rf_guards_serve_job(struct rf_locks *l, uint32_t client, const struct rf_ctl_request *q);
+/* Discard the reply that a connection waits for. */
+void rf_guards_drop_client(struct rf_locks *l, uint32_t client);
+/*
+ * Return true if the processes and the writes of a session whose program has exited have ended.
+ * Otherwise start the next step of that wait. The caller repeats the call.
+ */
+bool rf_guards_may_close(struct rf_locks *l, uint32_t slot);
+void rf_guards_close(struct rf_locks *l, uint32_t slot);
+
+/* ---- processes.c ---- */
+
+/* Answer a HOLDERS request that has the flag RF_CTL_LOCK_LOCAL. */
+void rf_processes_list(const struct rf_locks *l, uint32_t client,
+		       const struct rf_ctl_lock_arg *query);
 
 /* ---- sessions.c ---- */
 

@@ -72,7 +72,7 @@ struct area_state {
 	uint32_t leftover_key_node; /* A node that has left the pool with a key; 0 = none. */
 	uint64_t leftover_key_incarnation; /* The incarnation of that node that has left. */
 	bool has_old_sessions;             /* A session of an earlier daemon may still exist. */
-	/* Start of the running writeback, for which released locks wait; 0 = none. */
+	/* Start of the oldest work of a guard, for which locks wait; 0 = none. */
 	uint64_t writeback_since_ns;
 	bool is_lock_table_full; /* A lock was refused, and none was released since. */
 	/* The measured disk latency is too high for the timings of the area. */

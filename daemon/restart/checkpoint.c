@@ -100,7 +100,7 @@ static void init_checkpoint(struct rf_daemon_checkpoint *k, const struct daemon 
 		k->area[a].offset = core_checkpoint_offset(d, a);
 		k->area[a].volumes = d->area_state[a]->area.super.volumes;
 	}
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+	for (uint32_t i = 0; i < RF_CONTROL_SLOTS; i++)
 		k->control.client[i].fd = -1;
 	for (uint32_t i = 0; i < k->volumes; i++) {
 		k->volume[i] = (struct rf_saved_volume){
@@ -207,7 +207,7 @@ void rf_checkpoint_for_each_fd(struct rf_daemon_checkpoint *k,
 		callback(&k->control.listen, arg);
 	if (k->hooks >= 0 && (!taken || taken->hooks))
 		callback(&k->hooks, arg);
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+	for (uint32_t i = 0; i < RF_CONTROL_SLOTS; i++)
 		if (k->control.client[i].fd >= 0 &&
 		    is_volume_taken(taken, k->control.client[i].volume))
 			callback(&k->control.client[i].fd, arg);

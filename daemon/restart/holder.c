@@ -209,8 +209,7 @@ struct state_holder {
 };
 
 struct fd_list {
-	int fd[RF_CONTROL_CLIENTS_MAX + 2 * RF_CONFIG_VOLUMES_MAX +
-	       RF_AREAS_MAX * RF_DISKS_MAX + 16];
+	int fd[RF_CONTROL_SLOTS + 2 * RF_CONFIG_VOLUMES_MAX + RF_AREAS_MAX * RF_DISKS_MAX + 16];
 	size_t count;
 };
 

@@ -136,7 +136,7 @@ static bool is_checkpoint_valid(const struct rf_daemon_checkpoint *k, size_t byt
 	for (uint32_t i = 0; good && i < k->volumes; i++)
 		good = k->volume[i].area < k->areas &&
 		       k->volume[i].number < k->area[k->volume[i].area].volumes;
-	for (uint32_t i = 0; good && i < RF_CONTROL_CLIENTS_MAX; i++)
+	for (uint32_t i = 0; good && i < RF_CONTROL_SLOTS; i++)
 		good = k->control.client[i].fd < 0 ||
 		       k->control.client[i].volume < (int32_t)k->volumes;
 	return good;
@@ -436,7 +436,7 @@ static void restore_checkpoint(struct restore_context *a)
 	}
 	for (uint32_t i = 0; i < old->volumes; i++)
 		(a->volume[i] == NO_INDEX ? leave_volume_to_holder : restore_volume)(a, i);
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+	for (uint32_t i = 0; i < RF_CONTROL_SLOTS; i++) {
 		struct rf_client_checkpoint *s = &k->control.client[i];
 
 		if (s->fd >= 0 && s->volume >= 0 && a->volume[s->volume] == NO_INDEX)

@@ -291,11 +291,11 @@ void rf_teardown(struct daemon *d, const struct rf_handoff_set *taken, enum rf_c
 		w.volume[i].must_close = !rf_bit_get(taken->volumes, i) &&
 					 rf_checkpoint_leadership(w.checkpoint, i)->open;
 	close_gates(&w);
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+	for (uint32_t i = 0; i < RF_CONTROL_SLOTS; i++)
 		if (client[i].fd >= 0)
 			end_session(&w, &client[i]);
 	run_teardown_hooks(&w, cause, until_ns);
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+	for (uint32_t i = 0; i < RF_CONTROL_SLOTS; i++)
 		if (client[i].fd >= 0)
 			wait_for_session(&w, &client[i], until_ns);
 	for_each_closing (&w, i)

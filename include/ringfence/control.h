@@ -177,12 +177,21 @@ enum rf_ctl_verb {
 	 * RF_EXIT_LEASE_LOST means that the epoch has no active leader.
 	 */
 	RF_CTL_SERVICE = 33,
-	RF_CTL_VERB_LAST = 33,
+	/*
+	 * Makes the session request.epoch of the pool request.volume last until a new control
+	 * group is empty. The request carries a descriptor of the client's own group, if the
+	 * client can open it. The RESULT row carries a descriptor of the new group, which the
+	 * client locks with flock(2) while it supervises the processes. If request.node is
+	 * RF_CTL_JOB_RENAME, the client only becomes the process that listings name.
+	 */
+	RF_CTL_JOB = 34,
+	RF_CTL_VERB_LAST = 34,
 };
 
 /* The client provides storage, so it stops only after the writeback of an orderly stop. */
 #define RF_CTL_RUN_GUARD 1u
 #define RF_CTL_SESSION_REATTACH 1u
+#define RF_CTL_JOB_RENAME 1u
 /*
  * If a pool has `fence = reservation`, the path of the control socket with this suffix names a
  * file. A client holds a read lock (F_OFD_SETLK) on one byte of that file from before it opens
@@ -195,6 +204,20 @@ enum rf_ctl_verb {
 static inline __s64 rf_ctl_session_byte(__u64 session)
 {
 	return (__s64)(session >> 2) + 2;
+}
+
+struct rf_ctl_job_name {
+	char text[32];
+};
+
+/* Returns the name of the control group that RF_CTL_JOB creates for a session. */
+static inline struct rf_ctl_job_name rf_ctl_job_name(__u64 session)
+{
+	struct rf_ctl_job_name name = {"ringfence-lock."};
+
+	for (int i = 0; i < 16; i++)
+		name.text[15 + i] = "0123456789abcdef"[session >> (60 - 4 * i) & 15];
+	return name;
 }
 
 struct rf_ctl_request {
@@ -229,12 +252,32 @@ struct rf_ctl_work_arg {
  * row, the host has requested the mode, and its record does not show the result yet.
  */
 #define RF_CTL_LOCK_WAIT 0x4u
-#define RF_CTL_LOCK_LOCAL 0x8u /* HOLDERS lists the sessions and orphans of this host. */
+/*
+ * HOLDERS lists the sessions and orphans of this host. Together with RF_CTL_LOCK_WAIT, it also
+ * lists the waiters and the sessions that delay a rejoin, and each row has an rf_ctl_state.
+ */
+#define RF_CTL_LOCK_LOCAL 0x8u
+/* The client leaves the page cache to the daemon. Release 0.4.0 rejects such a request. */
+#define RF_CTL_LOCK_GUARDED 0x10u
+
+/* Describes what a process does with a lock. It is stored in the flags of a HOLDER row. */
+enum rf_ctl_state {
+	RF_CTL_STATE_HOLDS,
+	RF_CTL_STATE_ORPHAN,
+	RF_CTL_STATE_WAITS,
+	RF_CTL_STATE_DROPS_CACHE,   /* The grant waits for the page cache. */
+	RF_CTL_STATE_WRITES_BACK,   /* The release waits for the writes. */
+	RF_CTL_STATE_UNSUPERVISED,  /* The process has outlived `ringfence lock`. */
+	RF_CTL_STATE_DELAYS_REJOIN, /* The session has lost its locks, and is still open. */
+	RF_CTL_STATE_COUNT,
+};
+#define RF_CTL_STATE_SHIFT 8
 
 /*
- * In request.node of a LOCK request, this flag marks the session as a user of the page cache.
- * If it closes without an unlock, the daemon writes the cache back before it releases the
- * locks.
+ * The next flags are for request.node of a LOCK request.
+ *
+ * The daemon drops the page cache before the grant. From then on, it writes the cache back
+ * before each release of the session. A RESULT row with EALREADY reports that it still does so.
  */
 #define RF_CTL_BUFFERED 0x1u
 /*
@@ -243,6 +286,12 @@ struct rf_ctl_work_arg {
  * the previous holder has released it, and it is granted when the next row has been read.
  */
 #define RF_CTL_PROBED 0x2u
+/*
+ * The session holds no lock, and needs to exist only when the client accepts the offer of
+ * RF_CTL_PROBED. The daemon confirms that in a RESULT row with ENOTCONN.
+ */
+#define RF_CTL_DETACHABLE 0x4u
+#define RF_CTL_KILLED 0x8u /* A signal has ended a process that wrote under the lock. */
 
 struct rf_ctl_lock_arg {
 	__u64 session;

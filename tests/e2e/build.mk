@@ -189,6 +189,9 @@ E2E_TESTS := \
 	tests/e2e/lock-busy.sh \
 	tests/e2e/lock-cache.sh \
 	tests/e2e/lock-flock.sh \
+	tests/e2e/lock-fork.sh \
+	tests/e2e/lock-job.sh \
+	tests/e2e/lock-waiters.sh \
 	tests/e2e/lock-isolation.sh \
 	tests/e2e/write-checker.sh \
 	tests/e2e/array-judge.sh \
@@ -213,8 +216,8 @@ torture-operations: test-programs
 	@$(call rf_record,torture-operations,^storm: bursts=[1-9]) tests/e2e/random-operations $$(($(MINUTES) * 60)) $(SEED)
 
 # These files implement the rules of tests/e2e/mutants.h. E2E_MUTANT names the rule to disable.
-E2E_MUTANT_SOURCES := daemon/fencer_poll.c daemon/locks/sessions.c tools/libringfence/isolation.c \
-	tools/libringfence/pool.c
+E2E_MUTANT_SOURCES := daemon/fencer_poll.c daemon/locks/guards.c daemon/locks/sessions.c \
+	tools/libringfence/isolation.c
 ifdef E2E_MUTANT
 $(call rf_objects,$(E2E_MUTANT_SOURCES)): RF_CPPFLAGS += -DRF_MUTANT=RF_MUTANT_$(E2E_MUTANT)+0 -Itests/e2e
 endif

@@ -5,6 +5,7 @@
 # The script keeps the devices open, which prevents the flush that Linux does at the last close.
 . "$(dirname "$0")/../lib/lab.sh"
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
+lab_use restart
 
 lab_require_programs addpart python3
 lab_begin_pool 2 --lease 5s --in-flight 5s --suspect 2s --isolation 4s
@@ -18,12 +19,20 @@ lun[2]=$LAB_LOOP
 lab_disk parted 8
 parted=()
 for node in 1 2; do
-	lab_attach_loop "$LAB_DISKS/parted" --partscan
+	if [ $node = 1 ]; then
+		lab_path 3 parted
+		lab_attach_loop "${LAB_PATH_DEV[3]}" --partscan --direct-io=on
+		unset 'LAB_PATH_DEV[3]'
+	else
+		lab_attach_loop "$LAB_DISKS/parted" --partscan
+	fi
 	lab_exclude_udev "$LAB_LOOP"
 	addpart "$LAB_LOOP" 1 2048 8192 || lab_fail "addpart failed to add a partition to $LAB_LOOP"
 	parted[node]=${LAB_LOOP}p1
 	must 5 "the partition has a device node" test -b "${parted[node]}"
-	LAB_DATA="${lun[node]}, $LAB_LOOP" lab_conf $node >"$LAB/node$node.conf"
+	mkdir "$LAB/by-id$node"
+	ln -s "$LAB_LOOP" "$LAB/by-id$node/parted"
+	LAB_DATA="${lun[node]}, $LAB/by-id$node/parted" lab_conf $node >"$LAB/node$node.conf"
 	sleep infinity 3<"${lun[node]}" 4<"${parted[node]}" &
 	LAB_PIDS+=($!)
 done
@@ -71,7 +80,36 @@ expect_output "${lun[1]}: Failed to flush the page cache"
 
 say "A failed writeback is reported even if another program has received the error."
 expect_exit 74 tool 1 lock pool0 data -c "${put[*]} ${lun[1]} lost; ! sync ${lun[1]}"
+say "That also holds after a restart of the daemon, and for a partition."
+client_expect a "set data $EXCLUSIVE $BUFFERED"
+"${put[@]}" "${lun[1]}" lost
+expect_exit 1 sync "${lun[1]}"
+restart_daemon USR2 1
+client_expect a "set data 0" EREMOTEIO
+client_expect a "set data 0"
 lab_path_repair 1
+lab_path_fail 3 write
+expect_exit 74 tool 1 lock pool0 data -c "${put[*]} ${parted[1]} lost; ! sync ${parted[1]}"
+lab_path_repair 3
+
+say "The caches are flushed although the job does not see the configured name of the LUN."
+expect_exit 0 tool 2 lock pool0 data head -c 1 "${parted[2]}"
+expect_exit 0 tool 1 lock pool0 data "${put[@]}" "${parted[1]}" 1
+expect_exit 0 unshare --mount sh -c 'mount -t tmpfs none "$0" && exec "$@"' "$LAB/by-id2" \
+	"$LAB_BIN/ringfence" --socket "$(lab_socket 2)" lock pool0 data -c \
+	"${put[*]} ${parted[2]} \$((\$(head -c 1 ${parted[2]}) + 1))"
+expect_value 1 "${parted[1]}" 2
+
+say "A name that disappears under the lock does not prevent the writeback, but prevents the next grant."
+expect_exit 0 tool 2 lock pool0 data -c "${put[*]} ${parted[2]} renamed; mv $LAB/by-id2/parted $LAB/by-id2/other"
+expect_value 1 "${parted[1]}" renamed
+expect_exit 74 tool 2 lock pool0 data touch "$LAB/ran"
+expect_output 'by-id2/parted: Failed to flush the page cache: No such file'
+expect "the command has not run" test ! -e "$LAB/ran"
+say "A missing LUN does not keep a lock without buffered I/O."
+expect_exit 0 tool 2 lock --no-flush pool0 data true
+expect_exit 0 tool 1 lock -n pool0 data true
+mv "$LAB/by-id2/other" "$LAB/by-id2/parted"
 
 say "The lock of a killed program stays held until its pages are written."
 client_expect a "set data $EXCLUSIVE $((BUFFERED | AWAIT))"
@@ -79,7 +117,9 @@ client_expect a "set data $EXCLUSIVE $((BUFFERED | AWAIT))"
 lab_path_stall 1
 client_kill a
 tool 2 lock -w 0.3 pool0 data true && was_free=yes
+lab_status_is 1 '.processes[0] | .state == "writes-back" and .command == "ringfence-cache"' && was_named=yes
 lab_path_resume 1
+expect "the status names the delay" [ -n "${was_named-}" ]
 expect "the lock is held during the writeback" [ -z "${was_free-}" ]
 expect_value 2 "${lun[2]}" killed
 

@@ -68,8 +68,6 @@ expect_holder_exit 137
 expect_exit 1 tool 2 lock -nv pool0 job -- true
 kill -KILL "$WORKER"
 expect_exit 0 tool 2 lock pool0 job --timeout 30 -- true
-# The killed processes could not remove the control group of their command.
-find /sys/fs/cgroup -type d -name "ringfence-run.$supervisor" -delete 2>/dev/null
 
 # A shutdown stops the command before another host can get the lock.
 hold_lock 1 job --kill-after 300ms

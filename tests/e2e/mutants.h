@@ -12,6 +12,7 @@
 #define RF_PROGRAM_MUTANTS(x) \
 	x(EVICT_AGAIN) \
 	x(LOCK_ISOLATION) \
+	x(LOCK_JOB) \
 	x(LOCK_WRITEBACK) \
 	x(RESUME_SESSIONS)
 /* clang-format on */

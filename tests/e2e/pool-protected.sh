@@ -29,7 +29,7 @@ await_cause null
 
 say "Node 1 gets more clients than it admits."
 clients=()
-for ((n = 0; n < 300; n++)); do
+for ((n = 0; n < 330; n++)); do
 	"$LAB_BIN/ringfence" --socket "$(lab_socket 1)" events --follow >/dev/null 2>&1 &
 	clients+=($!)
 done
@@ -43,16 +43,11 @@ expect_exit 0 tool 1 lock -n "$LAB_POOL" free -- true
 say "The writeback for a killed holder hangs."
 client_start killed 1
 client_expect killed "set written $EXCLUSIVE $BUFFERED"
-lab_array stall-writes 1 data
-lab_write 1 &
-must 20 "a write stalls in the array" lab_array has-stalled-write data
+guard=$(pgrep --newest --exact --ns "${LAB_DAEMON[1]}" --nslist net ringfence-cache)
+kill -STOP "$guard"
 client_kill killed
-must 20 "the writeback starts" pgrep -x -P "${LAB_DAEMON[1]}" ringfence-sync
-sync=$(pgrep -x -P "${LAB_DAEMON[1]}" ringfence-sync)
-kill -STOP "$sync"
-lab_array resume-writes data
 await_cause '"locks-blocked"'
-kill -CONT "$sync"
+kill -CONT "$guard"
 expect_exit 0 tool 2 lock -w 60 "$LAB_POOL" written -- true
 await_cause null
 

@@ -17,8 +17,9 @@ FUZZ_LIB_fuzz_config := -linih
 FUZZ_SRC_fuzz_control := daemon/control/server.c daemon/control/state_requests.c \
 	daemon/control/replies.c daemon/control/client.c daemon/control/commands.c \
 	daemon/control/listen.c daemon/control/saved_clients.c daemon/control/client_limit.c \
-	daemon/control/pool_requests.c daemon/control/stream.c $(FUZZ_CODEC)
-FUZZ_LIB_fuzz_control := -DRF_CONTROL_CLIENTS_MAX=32u -DRF_CONTROL_SUBSCRIBERS_MAX=32u
+	daemon/control/pool_requests.c daemon/control/stream.c \
+	daemon/lib/sys/helper.c daemon/lib/sys/process.c $(FUZZ_CODEC)
+FUZZ_LIB_fuzz_control := -DRF_CONTROL_CLIENTS_MAX=32u -DRF_CONTROL_SLOTS=24u -DRF_CONTROL_SESSIONS_MAX=16u
 FUZZ_SRC_fuzz_core := $(wildcard daemon/core/*.c) $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_datagram := daemon/net/aead.c daemon/lib/sys/secret.c
 FUZZ_LIB_fuzz_datagram := -lsodium

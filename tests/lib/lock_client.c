@@ -6,10 +6,12 @@
  * with "ok" or with the name of an errno. MODE is the number of a mode, and 0 unlocks.
  *
  *   set NAME MODE [FLAGS]           Lock, convert or unlock.
+ *   try NAME MS                     Wait at most MS for an exclusive lock.
  *   many PREFIX MODE FLAGS COUNT    Do the same for COUNT names.
  *   holders NAME [FLAGS]            Print NODE:MODE for each holder. For "*", print the count.
  *   pools                           Describe the pools.
  *   await-loss                      Wait until the session has lost its locks.
+ *   fork FILE                       Print the ID of a child, which creates FILE after a loss.
  *   isolation MS                    Set the isolation timeout of the session.
  *   contend DIRECTORY               Lock and unlock in threads until DIRECTORY/stop exists.
  *   time NAME                       Print the median microseconds of a lock and an unlock.
@@ -35,17 +37,22 @@
 static const char *socket_path, *pool;
 static struct ringfence_pool *session;
 
-static int set_mode(const char *name, unsigned mode, unsigned flags)
+static int set_mode_within(const char *name, unsigned mode, unsigned flags, int timeout_ms)
 {
 	struct ringfence_failure failure;
-	int rc = mode ? ringfence_lock(session, name, mode, flags, -1, &failure)
-		      : ringfence_unlock(session, name, -1, &failure);
+	int rc = mode ? ringfence_lock(session, name, mode, flags, timeout_ms, &failure)
+		      : ringfence_unlock(session, name, timeout_ms, &failure);
 
 	if (rc)
 		warnx("%s", failure.text);
 	if (rc && failure.holder.node)
 		printf("%u:%u ", failure.holder.node, failure.holder.mode);
 	return rc;
+}
+
+static int set_mode(const char *name, unsigned mode, unsigned flags)
+{
+	return set_mode_within(name, mode, flags, -1);
 }
 
 static int set_many(const char *prefix, unsigned mode, unsigned flags, unsigned count)
@@ -98,6 +105,16 @@ static int await_loss(void)
 		poll(&fd, 1, -1);
 	while (ringfence_pool_check(session, NULL));
 	return 0;
+}
+
+static int fork_watcher(const char *path)
+{
+	const pid_t pid = fork();
+
+	if (!pid)
+		_exit(await_loss() || creat(path, 0600) < 0);
+	printf("%d ", (int)pid);
+	return pid < 0 ? -errno : 0;
 }
 
 /* A directory with the lock's name exists while the lock is held, which reveals two holders. */
@@ -196,6 +213,11 @@ static int run_line(const char *line)
 	sscanf(line, "%15s %1023s %u %u %u", verb, name, &arg[0], &arg[1], &arg[2]);
 	if (!strcmp(verb, "set"))
 		return set_mode(name, arg[0], arg[1]);
+	if (!strcmp(verb, "try"))
+		return set_mode_within(name, RINGFENCE_EXCLUSIVE, RINGFENCE_LOCK_WAIT,
+				       (int)arg[0]);
+	if (!strcmp(verb, "fork"))
+		return fork_watcher(name);
 	if (!strcmp(verb, "many"))
 		return set_many(name, arg[0], arg[1], arg[2]);
 	if (!strcmp(verb, "holders"))

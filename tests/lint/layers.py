@@ -44,7 +44,7 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/storage", "node control"),
     ("daemon/state", "control hooks"),
     ("daemon/stop", "control hooks"),
-    ("daemon/locks", "node control lib/cache"),
+    ("daemon/locks", "faults control"),
     ("daemon/metrics", "storage state watchdog locks"),
     ("daemon/restart", "state watchdog locks"),
     ("daemon/reload", "storage restart"),
@@ -65,7 +65,7 @@ _TABLE: list[tuple[str, str]] = [
     ("fence/fencer/main.c", "gate reservation target"),
 
     # The tools use the on-disk records and the control socket.
-    ("tools/libringfence", "daemon/lib/cache"),
+    ("tools/libringfence", ""),
     ("daemon/service/steps", "stop tools/libringfence"),
     ("daemon/supervisor/logic", "daemon/service/steps daemon/service/checks"),
     ("daemon/supervisor/tasks", "daemon/service/steps daemon/service/systemd"),

@@ -131,7 +131,13 @@ static void check_status(void)
 	static struct rf_status_value values[RF_STATUS_STANDBYS][COUNT(keys)];
 	struct status_object object[RF_STATUS_STANDBYS] = {0};
 	struct standby_report standby[2] = {{"x", "x", 0}, {"x", "x", 1}};
-	struct control_status s = {.object = object, .standbys = 2, .standby = standby};
+	struct lock_process process[2] = {{"x", "x", "x", "shared", "holds", 1},
+					  {.pool = "x", .state = "holds"}};
+	struct control_status s = {.object = object,
+				   .lock_process = process,
+				   .lock_processes = 2,
+				   .standbys = 2,
+				   .standby = standby};
 
 	for (enum rf_status_object kind = RF_STATUS_DAEMON; kind < RF_STATUS_STANDBYS; kind++) {
 		object[s.objects].kind = kind;

@@ -16,6 +16,7 @@
 
 #include "control_support.h"
 #include "daemon/control/client.h"
+#include "daemon/lib/sys/nofile_limit.h"
 #include "tools/libringfence/client.h"
 
 static int fds[RF_CONTROL_CLIENTS_MAX];
@@ -92,14 +93,14 @@ static void idle_client_is_evicted(void **state)
 static void subscribers_leave_free_slots(void **state)
 {
 	(void)state;
-	for (unsigned i = 0; i < RF_CONTROL_SUBSCRIBERS_MAX; i++) {
+	for (unsigned i = 0; i < RF_CONTROL_SLOTS; i++) {
 		fds[i] = control_open_client();
 		assert_int_equal(
 			control_code_of(fds[i], i % 2 ? RF_CTL_WATCH : RF_CTL_RUN, "a"),
 			RF_EXIT_YES);
 		control->client[i].last_request_ns = 0; /* no reason to end it */
 	}
-	for (unsigned i = RF_CONTROL_SUBSCRIBERS_MAX; i < RF_CONTROL_CLIENTS_MAX; i++) {
+	for (unsigned i = RF_CONTROL_SLOTS; i < RF_CONTROL_CLIENTS_MAX; i++) {
 		fds[i] = control_open_client();
 		assert_int_equal(control_code_of(fds[i], RF_CTL_WATCH, "a"), RF_EXIT_AGAIN);
 		assert_int_equal(control_code_of(fds[i], RF_CTL_RUN, "a"), RF_EXIT_AGAIN);
@@ -168,5 +169,6 @@ int main(void)
 		SERVED(fd_limit_rejects_without_spinning),
 	};
 
+	rf_nofile_limit_raise(0, NULL, 0);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

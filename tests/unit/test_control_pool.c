@@ -10,6 +10,7 @@
 
 #include "control_support.h"
 #include "daemon/control/client.h"
+#include "daemon/lib/sys/nofile_limit.h"
 #include "tools/libringfence/client.h"
 
 static uint32_t last_client, dropped;
@@ -185,5 +186,6 @@ int main(void)
 		SERVED(retries_yield_to_first_attempts),
 	};
 
+	rf_nofile_limit_raise(0, NULL, 0);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

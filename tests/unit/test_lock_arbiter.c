@@ -26,7 +26,9 @@ static struct rf_lock_entry submitted[RF_CORE_LOCK_REQUESTS];
 static struct rf_core_lock_request last_request;
 static uint64_t now_ns = 1;
 static uint32_t wait_ms; /* The wait time of the next requests. */
-static uint32_t request_flags, places[RF_CONTROL_CLIENTS_MAX];
+static uint32_t request_flags, places[RF_CORE_LOCK_REQUESTS];
+static unsigned sync_work[RF_CONTROL_CLIENTS_MAX];
+static bool has_luns, is_lun_stalled;
 static bool is_unread[RF_CONTROL_CLIENTS_MAX];
 static int results[RF_CONTROL_CLIENTS_MAX];
 
@@ -87,6 +89,19 @@ static bool mock_has_unread_rows(void *ctx, uint32_t client)
 	return is_unread[client];
 }
 
+static bool mock_sync(void *ctx, uint32_t client, unsigned work)
+{
+	(void)ctx;
+	sync_work[client] = work;
+	return !has_luns;
+}
+
+static bool mock_has_stalled_lun(void *ctx)
+{
+	(void)ctx;
+	return is_lun_stalled;
+}
+
 static void mock_reply(void *ctx, uint32_t client, const struct rf_ctl_lock_arg *lock,
 		       const struct rf_lock_outcome *outcome)
 {
@@ -129,8 +144,9 @@ static void complete_all(void)
 /* Discard everything except the two saved tables, as a crash of the daemon does. */
 static void restart(void)
 {
-	static const struct rf_arbiter_ops ops = {mock_get_record, mock_submit, mock_reply,
-						  mock_probe, mock_has_unread_rows};
+	static const struct rf_arbiter_ops ops = {
+		mock_get_record,      mock_submit, mock_reply,          mock_probe,
+		mock_has_unread_rows, mock_sync,   mock_has_stalled_lun};
 
 	memset(submitted, 0, sizeof(submitted));
 	memset(&arbiter, 0, sizeof(arbiter));
@@ -145,6 +161,8 @@ static int setup(void **state)
 {
 	(void)state;
 	wait_ms = request_flags = 0;
+	has_luns = is_lun_stalled = false;
+	memset(places, 0, sizeof(places));
 	memset(is_unread, 0, sizeof(is_unread));
 	memset(&owners, 0, sizeof(owners));
 	for (unsigned i = 1; i <= SESSIONS; i++)
@@ -257,11 +275,103 @@ static void local_waiter_has_place_while_it_runs(void **state)
 	for (unsigned i = 0; i < 3; i++) {
 		is_unread[CLIENT] = false;
 		pass_ms(2000);
-		assert_int_equal(places[CLIENT], RF_MODE_EXCLUSIVE);
+		assert_int_equal(places[0], RF_MODE_EXCLUSIVE);
 	}
 	pass_ms(2000);
 	assert_int_equal(results[CLIENT], EBUSY);
-	assert_int_equal(places[CLIENT], RF_MODE_NONE);
+	assert_int_equal(places[0], RF_MODE_NONE);
+}
+
+static void finish_sync(unsigned work, bool has_failed)
+{
+	assert_int_equal(results[CLIENT], PENDING);
+	assert_int_equal(sync_work[CLIENT], work);
+	rf_arbiter_on_synced(&arbiter, CLIENT, has_failed);
+	complete_all();
+}
+
+static void lock_changes_only_after_sync(void **state)
+{
+	(void)state;
+	has_luns = true;
+	request_flags = RF_CTL_BUFFERED;
+	for (int fails = 1; fails >= 0; fails--) {
+		sync_work[CLIENT] = 0;
+		request(CLIENT, 1, 0, RF_MODE_EXCLUSIVE, 0);
+		assert_int_equal(sync_work[CLIENT], 0);
+		complete(0, RF_CORE_LOCK_OK);
+		pass_ms(1);
+		finish_sync(RF_SYNC_PREPARE, fails);
+		assert_int_equal(get_core_mode("lv0"),
+				 fails ? RF_MODE_NONE : RF_MODE_EXCLUSIVE);
+	}
+	for (int fails = 1; fails >= 0; fails--) {
+		request(CLIENT, 1, 0, RF_MODE_NONE, 0);
+		pass_ms(100000);
+		assert_int_equal(get_core_mode("lv0"), RF_MODE_EXCLUSIVE);
+		finish_sync(RF_SYNC_SETTLE, fails);
+		assert_int_equal(get_core_mode("lv0"),
+				 fails ? RF_MODE_EXCLUSIVE : RF_MODE_NONE);
+	}
+}
+
+static void stalled_lun_passes_the_lock_on(void **state)
+{
+	(void)state;
+	has_luns = true;
+	request_flags = RF_CTL_BUFFERED;
+	request(CLIENT, 1, 0, RF_MODE_EXCLUSIVE, 0);
+	complete(0, RF_CORE_LOCK_OK);
+	pass_ms(1);
+	pass_ms(5000);
+	assert_int_equal(results[CLIENT], PENDING);
+	is_lun_stalled = true;
+	complete_all();
+	assert_int_equal(results[CLIENT], EBUSY);
+	assert_int_equal(get_core_mode("lv0"), RF_MODE_NONE);
+	assert_int_equal(request(CLIENT, 1, 0, RF_MODE_EXCLUSIVE, 0), EBUSY);
+	request_flags = 0;
+	assert_int_equal(set(2, 0, RF_MODE_EXCLUSIVE, 0), 0);
+}
+
+static void waiter_needs_its_session_only_for_the_grant(void **state)
+{
+	(void)state;
+	assert_int_equal(set(1, 0, RF_MODE_EXCLUSIVE, 0), 0);
+	wait_ms = UINT32_MAX;
+	request_flags = RF_CTL_PROBED | RF_CTL_DETACHABLE;
+	for (unsigned i = 0; i < 1000; i++)
+		assert_int_equal(request(CLIENT + i, 100 + i, 0, RF_MODE_EXCLUSIVE, 0),
+				 PENDING);
+	assert_int_equal(places[0], RF_MODE_EXCLUSIVE);
+	assert_int_equal(places[1], RF_MODE_NONE);
+	assert_int_equal(places[RF_CORE_LOCK_REQUESTS / 2], RF_MODE_EXCLUSIVE);
+	rf_arbiter_close_session(&arbiter, 1);
+	owners.session[1].id = 101;
+	for (unsigned i = 0; i < 20; i++) {
+		memset(is_unread, 0, sizeof(is_unread));
+		pass_ms(1);
+		complete(0, RF_CORE_LOCK_OK);
+	}
+	assert_int_equal(results[CLIENT], EBUSY);
+	assert_int_equal(results[CLIENT + 1], 0);
+	assert_int_equal(results[CLIENT + 2], PENDING);
+}
+
+static void waiters_leave_an_operation_for_a_free_lock(void **state)
+{
+	(void)state;
+	wait_ms = UINT32_MAX;
+	for (unsigned i = 1; i <= 2 * RF_CORE_LOCK_REQUESTS; i++) {
+		request(CLIENT + i, 1, i, RF_MODE_EXCLUSIVE, 0);
+		if (last_request.waits)
+			block((unsigned)last_request.id);
+		else
+			complete((unsigned)last_request.id, RF_CORE_LOCK_CONFLICT);
+	}
+	request(CLIENT, 2, 0, RF_MODE_EXCLUSIVE, 0);
+	complete((unsigned)last_request.id, RF_CORE_LOCK_OK);
+	assert_int_equal(results[CLIENT], 0);
 }
 
 static void orphan_is_adopted_once(void **state)
@@ -269,7 +379,7 @@ static void orphan_is_adopted_once(void **state)
 	(void)state;
 	assert_int_equal(set(1, 0, RF_MODE_EXCLUSIVE, RF_CTL_LOCK_PERSISTENT), 0);
 	assert_int_equal(set(2, 0, RF_MODE_EXCLUSIVE, RF_CTL_LOCK_ORPHAN), ENOENT);
-	rf_arbiter_drop_client(&arbiter, 1);
+	rf_arbiter_close_session(&arbiter, 1);
 	assert_int_equal(set(1, 0, RF_MODE_NONE, 0), ESTALE);
 	assert_int_equal(set(RF_ORPHAN, 0, RF_MODE_NONE, 0), ESTALE);
 	assert_int_equal(set(2, 0, RF_MODE_SHARED, 0), EAGAIN);
@@ -336,7 +446,7 @@ static void release_interrupts_a_wait_for_another_host(void **state)
 		wait_ms = 0;
 		assert_int_equal(request(CLIENT, 3, 0, RF_MODE_SHARED, 0), EAGAIN);
 		if (closes_session)
-			rf_arbiter_drop_client(&arbiter, 1);
+			rf_arbiter_close_session(&arbiter, 1);
 		else
 			request(CLIENT, 1, 0, RF_MODE_NONE, 0);
 		rf_arbiter_advance(&arbiter, now_ns);
@@ -426,7 +536,7 @@ static void run_random_step(unsigned step)
 	} else if (action < 38) {
 		complete(pick(4), pick(4) ? RF_CORE_LOCK_OK : RF_CORE_LOCK_TIMEOUT);
 	} else if (action < 39) {
-		rf_arbiter_drop_client(&arbiter, session);
+		rf_arbiter_close_session(&arbiter, session);
 		owners.session[session].id = 100 + step;
 	} else {
 		restart();
@@ -468,6 +578,10 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(shared_lock_lasts_until_last_owner, setup),
 		cmocka_unit_test_setup(orphan_is_adopted_once, setup),
+		cmocka_unit_test_setup(lock_changes_only_after_sync, setup),
+		cmocka_unit_test_setup(stalled_lun_passes_the_lock_on, setup),
+		cmocka_unit_test_setup(waiter_needs_its_session_only_for_the_grant, setup),
+		cmocka_unit_test_setup(waiters_leave_an_operation_for_a_free_lock, setup),
 		cmocka_unit_test_setup(unlock_precedes_later_waiter, setup),
 		cmocka_unit_test_setup(offer_passes_to_next_waiter, setup),
 		cmocka_unit_test_setup(local_waiter_has_place_while_it_runs, setup),

@@ -282,5 +282,6 @@ void control_status_free(struct control_status *s)
 	free(s->key);
 	free(s->service);
 	free(s->standby);
+	free(s->lock_process);
 	memset(s, 0, sizeof(*s));
 }

@@ -92,8 +92,17 @@ struct status_key {
 	char host[RF_HOST_BYTES], from[RF_CTL_ADDRESS_BYTES], text[RF_CTL_KEY_TEXT_BYTES];
 };
 
+/* Describes a process of this host that holds a lock, waits for one, or delays the host. */
+struct lock_process {
+	char pool[RF_NAME_BYTES], name[RF_LOCK_NAME_BYTES], command[32];
+	const char *mode, *state;
+	uint32_t pid;
+};
+
 /* Holds the status of the daemon. Start with zeros, and free it with control_status_free(). */
 struct control_status {
+	struct lock_process *lock_process; /* Only lock_processes_add() fills this array. */
+	unsigned lock_processes;
 	/* The objects in the order of the reply. The fences of a volume follow that volume. */
 	unsigned objects;
 	struct status_object *object;

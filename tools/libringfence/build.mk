@@ -3,8 +3,7 @@
 
 RFL_ABI := 0
 RFL_SOURCES := $(addprefix tools/libringfence/,\
-	client.c isolation.c pool.c reconnect.c ringfence.c state.c) \
-	$(call rf_sources,daemon/lib/cache)
+	client.c isolation.c pool.c reconnect.c ringfence.c state.c)
 RFL_SHARED := $(B)/lib/libringfence.so.$(VERSION)
 LIBDIR ?= $(PREFIX)/lib
 EXAMPLEDIR ?= $(PREFIX)/share/doc/libringfence-dev/examples

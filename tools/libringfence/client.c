@@ -73,12 +73,30 @@ int rf_ctl_connect_within(const char *path, long long timeout_ms)
 	return rc;
 }
 
+union passed_fd {
+	char buffer[CMSG_SPACE(sizeof(int))];
+	struct cmsghdr head;
+};
+
 int rf_ctl_send(int fd, struct rf_ctl_request *q, const void *data, size_t bytes)
 {
+	return rf_ctl_send_fd(fd, q, data, bytes, -1);
+}
+
+int rf_ctl_send_fd(int fd, struct rf_ctl_request *q, const void *data, size_t bytes, int passed)
+{
 	struct iovec part[2] = {{q, sizeof(*q)}, {(void *)data, bytes}};
-	struct msghdr m = {.msg_iov = part, .msg_iovlen = bytes ? 2 : 1};
+	union passed_fd control = {.buffer = {0}};
+	struct msghdr m = {.msg_iov = part,
+			   .msg_iovlen = bytes ? 2 : 1,
+			   .msg_control = &control,
+			   .msg_controllen = passed < 0 ? 0 : sizeof(control)};
 	ssize_t n;
 
+	control.head.cmsg_len = CMSG_LEN(sizeof(passed));
+	control.head.cmsg_level = SOL_SOCKET;
+	control.head.cmsg_type = SCM_RIGHTS;
+	memcpy(CMSG_DATA(&control.head), &passed, sizeof(passed));
 	q->magic = RF_CTL_MAGIC;
 	q->version = RF_CTL_VERSION;
 	do
@@ -148,16 +166,30 @@ static bool has_valid_size(const union rf_ctl_packet *p, size_t bytes)
 	       p->values.length <= RF_CTL_VALUES_BYTES;
 }
 
-static int read_control_packet(int fd, union rf_ctl_packet *p)
+static ssize_t receive_packet(int fd, union rf_ctl_packet *p, int *passed)
 {
-	ssize_t n = recv(fd, p, sizeof(*p), MSG_TRUNC | MSG_DONTWAIT);
+	union passed_fd control;
+	struct msghdr m = {.msg_iov = &(struct iovec){p, sizeof(*p)},
+			   .msg_iovlen = 1,
+			   .msg_control = &control,
+			   .msg_controllen = passed ? CMSG_LEN(sizeof(*passed)) : 0};
+	const ssize_t n = recvmsg(fd, &m, MSG_TRUNC | MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+
+	if (n > 0 && passed && m.msg_controllen && control.head.cmsg_type == SCM_RIGHTS)
+		memcpy(passed, CMSG_DATA(&control.head), sizeof(*passed));
+	return n;
+}
+
+static int read_control_packet(int fd, union rf_ctl_packet *p, int *passed)
+{
+	ssize_t n = receive_packet(fd, p, passed);
 
 	/*
 	 * The kernel reports ECONNRESET once if the daemon closed the connection without
 	 * reading the request. The daemon's reply can still be read afterwards.
 	 */
 	if (n < 0 && errno == ECONNRESET)
-		n = recv(fd, p, sizeof(*p), MSG_TRUNC | MSG_DONTWAIT);
+		n = receive_packet(fd, p, passed);
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return 0;
 	if (n <= 0)
@@ -178,11 +210,16 @@ static int read_control_packet(int fd, union rf_ctl_packet *p)
 
 int rf_ctl_receive(int fd, union rf_ctl_packet *p, long long timeout_ms)
 {
+	return rf_ctl_receive_fd(fd, p, timeout_ms, NULL);
+}
+
+int rf_ctl_receive_fd(int fd, union rf_ctl_packet *p, long long timeout_ms, int *passed)
+{
 	long long until = client_now_ms() + timeout_ms, left;
 	struct pollfd f = {.fd = fd, .events = POLLIN};
 
 	for (;;) {
-		int rc = read_control_packet(fd, p);
+		int rc = read_control_packet(fd, p, passed);
 
 		if (rc)
 			return rc;

@@ -50,6 +50,9 @@ int rf_ctl_connect_within(const char *path, long long timeout_ms);
  * Returns 0 or -errno.
  */
 int rf_ctl_send(int fd, struct rf_ctl_request *q, const void *data, size_t bytes);
+/* Also passes the descriptor `passed`, unless it is -1. */
+int rf_ctl_send_fd(int fd, struct rf_ctl_request *q, const void *data, size_t bytes,
+		   int passed);
 /*
  * Receives one packet. Returns 1 if `*p` holds a complete packet whose strings are terminated,
  * or 0 if `timeout_ms` has expired. A negative timeout means no limit. Returns -EPROTO for a
@@ -57,6 +60,8 @@ int rf_ctl_send(int fd, struct rf_ctl_request *q, const void *data, size_t bytes
  * an unknown kind, only the head is valid, and the caller must ignore it.
  */
 int rf_ctl_receive(int fd, union rf_ctl_packet *p, long long timeout_ms);
+/* Also stores a descriptor that arrives with the packet in `*passed`, unless that is NULL. */
+int rf_ctl_receive_fd(int fd, union rf_ctl_packet *p, long long timeout_ms, int *passed);
 typedef void (*rf_ctl_row)(void *arg, const union rf_ctl_packet *row);
 /*
  * Passes each reply row to `row` until the final DONE packet arrives, and stores that packet in

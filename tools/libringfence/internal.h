@@ -37,7 +37,7 @@ struct ringfence {
 		uint64_t timeout_ns; /* 0 = three lease times. */
 		/* Holds the last time at which the host would have noticed an eviction. */
 		uint64_t contact_ns;
-		uint32_t heartbeat_ms, inflight_ms; /* Hold the current timings of the pool. */
+		uint32_t heartbeat_ms; /* Holds the current interval of the pool. */
 	} isolation;
 	int timer, epoll;
 	bool held, lost;
@@ -115,6 +115,11 @@ int rfl_mark_lease_lost(struct ringfence *r, const char *why);
 int rfl_check_now(struct ringfence *r);
 /* Makes ringfence_fd() readable at a CLOCK_BOOTTIME time; 0 = never. */
 void rfl_arm_timer(struct ringfence *r, uint64_t at_ns);
+
+/* Ends a session that owns no lock in the daemon, but keeps its handle. */
+void rfl_session_detach(struct ringfence *r);
+/* Opens that session again. Returns 0, -ESTALE if its epoch has ended, or another -errno. */
+int rfl_session_attach(struct ringfence *r);
 
 /* Implements ringfence_pool_set_isolation_timeout() for a lease that never expires. */
 void rfl_isolation_set_timeout(struct ringfence *r, int timeout_ms);

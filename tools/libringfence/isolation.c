@@ -49,7 +49,6 @@ static void collect_contact_row(void *report, const union rf_ctl_packet *p)
 	} else if (p->h.kind == RF_CTL_ROW_AREA && c->area_rows++ == c->area) {
 		r->longest_lease_ns = p->area.lease_ms * MS_NS;
 		r->isolation.heartbeat_ms = p->area.heartbeat_ms;
-		r->isolation.inflight_ms = p->area.inflight_ms;
 	} else if (p->h.kind == RF_CTL_ROW_NODE && p->node.area == c->area &&
 		   p->node.node != r->begin_event.node && p->node.state == RF_SLOT_JOINED) {
 		c->has_peer = true;

@@ -2,7 +2,6 @@
 /* Implements the sessions and locks of a pool. The API is documented in ringfence/ringfence.h.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <stdatomic.h>
 #include <stdarg.h>
@@ -14,19 +13,16 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "daemon/lib/cache/lun_cache.h"
-#include "daemon/lib/cache/page_cache.h"
 #include "pool.h"
 #include "ringfence/drivers.h"
 #include "ringfence/error.h"
-#include "ringfence/rule.h"
 
 /* These bound the interval between the attempts of a request that the daemon does not queue. */
 #define RETRY_MIN_MS 8
 #define RETRY_MAX_MS 512
-#define FLUSH_RETRY_MS 100
-/* This in-flight time, that of the profile "multipath", applies if the real one is unknown. */
-#define ASSUMED_INFLIGHT_MS 120000u
+/* A request that has waited for this time detaches its session. */
+#define DETACH_MS 20
+#define ATTACH_RETRY_MS 1000
 
 static_assert(RINGFENCE_LOCK_PERSISTENT == RF_CTL_LOCK_PERSISTENT &&
 		      RINGFENCE_LOCK_ORPHAN == RF_CTL_LOCK_ORPHAN &&
@@ -49,9 +45,11 @@ struct rfl_pool_call {
 	/* Holds the time until which the daemon may queue a LOCK request; 0 = do not wait. */
 	uint64_t queue_until_ns;
 	struct rf_ctl_result result;
-	/* When the daemon offers the lock, the LUNs of this optional session are prepared. */
-	struct ringfence_pool *to_prepare;
-	bool is_prepared;
+	/* Holds the time that each report of a running flush leaves for the reply. */
+	long long reply_ms;
+	struct ringfence_pool *session; /* Holds the session of a LOCK request. */
+	bool has_pin;                   /* The call counts in session->pins. */
+	int sent_fd, received_fd;       /* Only a JOB request uses these descriptors. */
 	/* Each reply appends its rows to this array. The caller frees it. */
 	union rfl_pool_row {
 		struct rf_ctl_head h;
@@ -64,16 +62,10 @@ struct rfl_pool_call {
 	bool is_out_of_memory;
 };
 
-static int flush_luns(struct ringfence_pool *s, const struct rf_lun_release *release,
-		      struct ringfence_failure *failure);
-
 /*
  * Sends the requests of the pool API. Each request has a connection of its own, so threads
  * share no state and a slow request does not delay the others.
  */
-
-/* A request is repeated after 20 days, before its probes exceed the row limit of client.c. */
-#define QUEUE_MAX_MS (20 * 24 * 3600 * 1000)
 
 /* Stores a message in `failure` unless that is NULL, and returns `error`. */
 __attribute__((format(printf, 3, 4))) static int set_failure(struct ringfence_failure *failure,
@@ -139,17 +131,69 @@ static int set_names(struct rfl_pool_call *c, const char *pool, const char *lock
 	return 0;
 }
 
-static void collect_pool_row(void *call, const union rf_ctl_packet *p)
-{
-	struct rfl_pool_call *c = call;
+/* A session that a child shares must stay open, so the library counts the forks. */
+static _Atomic unsigned fork_count;
 
-	if (p->h.kind == RF_CTL_ROW_RESULT) {
-		c->result = p->result;
-		/* If a LUN hangs meanwhile, the daemon passes the lock on (rule LOCK_OFFER). */
-		if (c->result.error == EINPROGRESS && c->to_prepare)
-			c->is_prepared = !flush_luns(c->to_prepare, NULL, NULL);
-		return;
+static void count_fork(void)
+{
+	fork_count++;
+}
+
+static void start_counting_forks(void)
+{
+	pthread_atfork(count_fork, NULL, NULL);
+}
+
+static void detach_if_only_waiting(struct ringfence_pool *s)
+{
+	pthread_mutex_lock(&s->mutex);
+	if (!s->pins && !s->is_detached && s->forks == fork_count) {
+		s->is_detached = true;
+		rfl_session_detach(s->lease);
 	}
+	pthread_mutex_unlock(&s->mutex);
+}
+
+/* Opens a detached session again. The caller holds the mutex. Returns false on failure. */
+static bool attach_session(struct ringfence_pool *s)
+{
+	const int rc = !s->is_detached ? 0
+		       : *s->is_lost   ? -ESTALE
+				       : rfl_session_attach(s->lease);
+
+	s->is_detached = rc != 0;
+	if (rc == -ESTALE) {
+		*s->is_lost = true;
+		rfl_mark_lease_lost(s->lease, "Its lease has ended");
+	} else if (rc) {
+		rfl_arm_timer(s->lease, rfl_deadline_after(ATTACH_RETRY_MS));
+	}
+	return !rc;
+}
+
+/* Keeps the session open in the daemon. Returns false if it cannot be opened. */
+static bool pin_session(struct rfl_pool_call *c)
+{
+	pthread_mutex_lock(&c->session->mutex);
+	if (!c->has_pin && attach_session(c->session)) {
+		c->session->pins++;
+		c->has_pin = true;
+	}
+	pthread_mutex_unlock(&c->session->mutex);
+	return c->has_pin;
+}
+
+/* Call this only if the request has certainly not acquired its lock. */
+static void unpin_session(struct rfl_pool_call *c)
+{
+	pthread_mutex_lock(&c->session->mutex);
+	c->session->pins -= c->has_pin;
+	c->has_pin = false;
+	pthread_mutex_unlock(&c->session->mutex);
+}
+
+static void collect_pool_row(struct rfl_pool_call *c, const union rf_ctl_packet *p)
+{
 	if (c->rows == c->capacity) {
 		size_t capacity = 2 * c->capacity + 4;
 		void *grown = reallocarray(c->row, capacity, sizeof(*c->row));
@@ -163,21 +207,56 @@ static void collect_pool_row(void *call, const union rf_ctl_packet *p)
 	memcpy(&c->row[c->rows++], p, sizeof(*c->row));
 }
 
+/* Reads a reply, and acts on the rows that precede its result. Returns 0 or -errno. */
+static int read_pool_reply(struct rfl_pool_call *c, int fd, struct rf_ctl_done *done)
+{
+	int *passed = c->request.verb == RF_CTL_JOB ? &c->received_fd : NULL;
+	uint64_t detach_ns = UINT64_MAX;
+
+	for (union rf_ctl_packet p;;) {
+		const int rc = rf_ctl_receive_fd(
+			fd, &p, rfl_ms_until(MIN(c->until_ns, detach_ns)), passed);
+
+		if (rc < 0 || (!rc && detach_ns == UINT64_MAX))
+			return rc ?: -ETIMEDOUT;
+		if (!rc) {
+			detach_if_only_waiting(c->session);
+			detach_ns = UINT64_MAX;
+		} else if (p.h.kind == RF_CTL_DONE) {
+			*done = p.done;
+			/* A request that the daemon displaces has only probes, and no result.
+			 */
+			if (done->code == RF_EXIT_AGAIN && c->result.error == EAGAIN)
+				c->result.error = 0;
+			return 0;
+		} else if (p.h.kind != RF_CTL_ROW_RESULT) {
+			collect_pool_row(c, &p);
+		} else if (c->session && p.result.error == ENOTCONN) {
+			detach_ns = rfl_deadline_after(DETACH_MS);
+		} else if (c->session && p.result.error == EINPROGRESS) {
+			pin_session(c);
+		} else if (c->session && p.result.error == EALREADY) {
+			c->until_ns = MAX(c->until_ns, rfl_deadline_after(c->reply_ms));
+		} else {
+			c->result = p.result;
+		}
+	}
+}
+
 static int exchange_packets(struct rfl_pool_call *c, struct rf_ctl_done *done)
 {
+	const uint16_t verb = c->request.verb;
 	long long left_ms = rfl_ms_until(c->until_ns);
 	int fd = rf_ctl_connect_within(c->socket, left_ms < 0 ? INT32_MAX : left_ms), rc;
 
 	if (fd < 0)
 		return fd;
-	if (c->request.verb == RF_CTL_LOCK)
-		c->lock.wait_ms = (uint32_t)rfl_ms_until(
-			MIN(c->queue_until_ns, rfl_deadline_after(QUEUE_MAX_MS)));
-	rc = rf_ctl_send(fd, &c->request, &c->lock,
-			 c->request.verb == RF_CTL_POOLS ? 0 : sizeof(c->lock));
-	if (!rc)
-		rc = rf_ctl_read_reply(fd, rfl_ms_until(c->until_ns), collect_pool_row, c,
-				       done);
+	if (verb == RF_CTL_LOCK)
+		c->lock.wait_ms = (uint32_t)rfl_ms_until(c->queue_until_ns);
+	rc = rf_ctl_send_fd(fd, &c->request, &c->lock,
+			    verb == RF_CTL_LOCK || verb == RF_CTL_HOLDERS ? sizeof(c->lock) : 0,
+			    verb == RF_CTL_JOB ? c->sent_fd : -1)
+		     ?: read_pool_reply(c, fd, done);
 	close(fd);
 	return rc;
 }
@@ -192,7 +271,6 @@ static int call_daemon(struct rfl_pool_call *c, struct ringfence_failure *failur
 	c->socket = c->socket ? c->socket : RF_CTL_PATH;
 	for (int i = 0; i < RFL_RESTARTS_MAX && rc == -EPIPE; i++) {
 		c->rows = earlier_rows;
-		c->is_prepared = false;
 		c->result = (struct rf_ctl_result){0};
 		rc = exchange_packets(c, &done);
 	}
@@ -286,6 +364,23 @@ int rfl_pool_find(const char *socket, const char *name, struct ringfence_pool_in
 			   name);
 }
 
+bool rfl_pool_identify(const char *socket, const uint8_t *uuid, struct rf_ctl_pool *pool)
+{
+	struct rfl_pool_call c = {.socket = socket,
+				  .request.verb = RF_CTL_POOLS,
+				  .until_ns = rfl_deadline_after(RF_CTL_REPLY_TIMEOUT_MS)};
+	const int rc = call_daemon(&c, NULL);
+	bool is_found = false;
+
+	for (size_t i = 0; !rc && !is_found && i < c.rows; i++) {
+		*pool = c.row[i].pool;
+		is_found = pool->h.kind == RF_CTL_ROW_POOL &&
+			   !memcmp(pool->uuid, uuid, sizeof(pool->uuid));
+	}
+	free(c.row);
+	return is_found;
+}
+
 void ringfence_pool_list_free(struct ringfence_pool_info *pools, int count)
 {
 	for (int i = 0; pools && i < count; i++) {
@@ -308,19 +403,17 @@ static struct ringfence_holder convert_holder(const struct rf_ctl_holder *row)
 	return h;
 }
 
-int ringfence_pool_holders(const char *socket, const char *pool, const char *name,
-			   unsigned flags, struct ringfence_holder **holders,
-			   struct ringfence_failure *failure)
+static int list_holders(const char *socket, const char *pool, const char *name, uint16_t flags,
+			struct ringfence_holder **holders, struct ringfence_failure *failure)
 {
-	struct rfl_pool_call c = {.socket = socket,
-				  .request.verb = RF_CTL_HOLDERS,
-				  .lock.flags = flags ? RF_CTL_LOCK_LOCAL : 0};
+	struct rfl_pool_call c = {
+		.socket = socket, .request.verb = RF_CTL_HOLDERS, .lock.flags = flags};
 	int rc = set_names(&c, pool, name, failure), count = 0;
 
-	if (flags & ~RINGFENCE_HOLDERS_LOCAL)
-		rc = set_failure(failure, -EINVAL, "Invalid flags for the list of holders.");
 	for (bool has_more = true; !rc && has_more; has_more = c.lock.cursor != 0) {
-		c.until_ns = rfl_deadline_after(HOLDERS_TIMEOUT_MS);
+		c.until_ns =
+			rfl_deadline_after(flags & RF_CTL_LOCK_WAIT ? RF_CTL_REPLY_TIMEOUT_MS
+								    : HOLDERS_TIMEOUT_MS);
 		rc = call_daemon(&c, failure);
 		c.lock.cursor = c.result.cursor;
 	}
@@ -332,11 +425,47 @@ int ringfence_pool_holders(const char *socket, const char *pool, const char *nam
 	return *holders ? count : rc ?: set_failure(failure, -ENOMEM, RFL_NO_MEMORY_TEXT);
 }
 
+int ringfence_pool_holders(const char *socket, const char *pool, const char *name,
+			   unsigned flags, struct ringfence_holder **holders,
+			   struct ringfence_failure *failure)
+{
+	*holders = NULL;
+	if (flags & ~RINGFENCE_HOLDERS_LOCAL)
+		return set_failure(failure, -EINVAL, "Invalid flags for the list of holders.");
+	return list_holders(socket, pool, name, flags ? RF_CTL_LOCK_LOCAL : 0, holders,
+			    failure);
+}
+
+int rfl_pool_list_processes(const char *socket, const char *pool, const char *name,
+			    struct ringfence_holder **rows, struct ringfence_failure *failure)
+{
+	return list_holders(socket, pool, name, RF_CTL_LOCK_LOCAL | RF_CTL_LOCK_WAIT, rows,
+			    failure);
+}
+
 /* ---- Sessions and locks ---- */
 
-/* Connects a session, and waits for this host's lease. Returns 0 or -errno. */
+/* Sleeps before a further attempt, but not beyond `until_ns`. Returns the next delay. */
+static int back_off(int delay_ms, uint64_t until_ns)
+{
+	/* The jitter keeps the waiting programs from retrying at the same moment. */
+	const int ms = delay_ms - (int)(rf_ctl_now_ns() / 1000 % (unsigned)(delay_ms / 2));
+
+	poll(NULL, 0, (int)rfl_ms_until(MIN(until_ns, rfl_deadline_after(ms - 1))));
+	return MIN(2 * delay_ms, RETRY_MAX_MS);
+}
+
+static int fail_without_lease(const char *pool, struct ringfence_failure *failure)
+{
+	return set_failure(failure, -ESTALE,
+			   "%s: Cannot use locks, because this host's lease in the pool is not "
+			   "active. Run `ringfence status` to see why.",
+			   pool);
+}
+
+/* Connects a session if this host's lease is active. Returns 0 or -errno. */
 static int connect_session(struct ringfence_pool *s, const char *volume, const char *socket,
-			   int timeout_ms, struct ringfence_failure *failure)
+			   struct ringfence_failure *failure)
 {
 	int rc = -EPIPE;
 
@@ -353,16 +482,10 @@ static int connect_session(struct ringfence_pool *s, const char *volume, const c
 	if (!rc) {
 		/* Even an active lease is reported in a separate packet, which a restart can
 		 * delay. */
-		if (s->at_open->epoch && timeout_ms >= 0 && timeout_ms < RFL_RESTART_TIMEOUT_MS)
-			timeout_ms = RFL_RESTART_TIMEOUT_MS;
 		s->lease->never_expires = s->at_open->is_enforced;
-		rc = ringfence_acquire(s->lease, timeout_ms);
+		rc = ringfence_acquire(s->lease, RFL_RESTART_TIMEOUT_MS);
 		if (rc == -ETIMEDOUT)
-			return set_failure(
-				failure, -ESTALE,
-				"%s: Cannot use locks, because this host's lease in the "
-				"pool is not active. Run `ringfence status` to see why.",
-				s->lease->volume);
+			return fail_without_lease(volume, failure);
 	}
 	if (rc && s->lease && s->lease->socket_error)
 		return fail_with_socket_error(failure, s->lease->path, s->lease->socket_error);
@@ -371,21 +494,45 @@ static int connect_session(struct ringfence_pool *s, const char *volume, const c
 		  : 0;
 }
 
+/* Waits for the lease and for a free slot without occupying one. Returns 0 or -errno. */
+static int open_when_active(struct ringfence_pool *s, const char *name, const char *socket,
+			    uint64_t until_ns, struct ringfence_failure *failure)
+{
+	for (int delay_ms = RETRY_MIN_MS;; delay_ms = back_off(delay_ms, until_ns)) {
+		int rc;
+
+		ringfence_pool_list_free(s->at_open, 1);
+		rc = rfl_pool_find(socket, name, &s->at_open, failure);
+		if (rc)
+			return rc;
+		rc = s->at_open->epoch ? connect_session(s, name, socket, failure)
+				       : fail_without_lease(name, failure);
+		if ((rc != -ESTALE && rc != -EBUSY) || !rfl_ms_until(until_ns))
+			return rc;
+		ringfence_close(s->lease);
+		s->lease = NULL;
+	}
+}
+
 int ringfence_pool_open(struct ringfence_pool **session, const char *name, const char *socket,
 			int timeout_ms, struct ringfence_failure *failure)
 {
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	struct ringfence_pool *s = calloc(1, sizeof(*s));
 	int rc;
 
 	*session = NULL;
 	if (!s)
 		return set_failure(failure, -ENOMEM, RFL_NO_MEMORY_TEXT);
+	pthread_once(&once, start_counting_forks);
+	s->forks = fork_count;
 	pthread_mutex_init(&s->mutex, NULL);
 	s->is_lost = mmap(NULL, sizeof(*s->is_lost), PROT_READ | PROT_WRITE,
 			  MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	rc = s->is_lost == MAP_FAILED ? set_failure(failure, -ENOMEM, RFL_NO_MEMORY_TEXT)
-				      : rfl_pool_find(socket, name, &s->at_open, failure);
-	rc = rc ?: connect_session(s, name, socket, timeout_ms, failure);
+	rc = s->is_lost == MAP_FAILED
+		     ? set_failure(failure, -ENOMEM, RFL_NO_MEMORY_TEXT)
+		     : open_when_active(s, name, socket, rfl_deadline_after(timeout_ms),
+					failure);
 	if (rc)
 		ringfence_pool_close(s);
 	else
@@ -393,27 +540,10 @@ int ringfence_pool_open(struct ringfence_pool **session, const char *name, const
 	return rc;
 }
 
-/* Watches `path` for write errors, or nothing if it is NULL. Returns the previous error or 0.
- */
-static int replace_error_watch(struct ringfence_pool *s, size_t index, const char *path)
-{
-	const int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-	const int previous = atomic_exchange(&s->error_watch[index], fd + 1) - 1;
-	int rc;
-
-	if (previous < 0)
-		return 0;
-	rc = rf_page_cache_take_error(previous);
-	close(previous);
-	return rc;
-}
-
 void ringfence_pool_close(struct ringfence_pool *s)
 {
 	if (!s)
 		return;
-	for (size_t i = 0; i < RF_DEVICES_MAX; i++)
-		replace_error_watch(s, i, NULL);
 	ringfence_close(s->lease);
 	pthread_mutex_destroy(&s->mutex);
 	munmap((void *)s->is_lost, sizeof(*s->is_lost));
@@ -436,7 +566,11 @@ int ringfence_pool_check(struct ringfence_pool *s, struct ringfence_failure *fai
 	int is_valid;
 
 	pthread_mutex_lock(&s->mutex);
-	is_valid = ringfence_check(s->lease) && !*s->is_lost;
+	if (!s->waiters)
+		attach_session(s);
+	else if (s->is_detached && !*s->is_lost)
+		rfl_arm_timer(s->lease, 0);
+	is_valid = (s->is_detached || ringfence_check(s->lease)) && !*s->is_lost;
 	if (!is_valid) {
 		/* The shared timer wakes the other processes, so the flag is set first. */
 		*s->is_lost = true;
@@ -459,159 +593,160 @@ void ringfence_pool_set_isolation_timeout(struct ringfence_pool *s, int timeout_
 /* Returns true if a request may succeed later, because the daemon is busy or restarting. */
 static bool is_daemon_unavailable(const struct ringfence_pool *s, int rc)
 {
-	return rc == -EBUSY || (rc == -ECONNREFUSED && rfl_can_reconnect(s->lease));
+	return rc == -EBUSY || (rc == -ECONNREFUSED && s->lease->never_expires);
 }
 
-static int flush_lun(struct ringfence_pool *s, size_t index, const char *path,
-		     const struct rf_lun_release *release)
+/* Sends a LOCK request once. Returns 0 or -errno. */
+static int request_lock(struct rfl_pool_call *c, struct ringfence_failure *cause)
 {
-	const uint64_t mark = s->stall_mark[index];
-	int rc;
+	const bool is_sent = c->request.node & RF_CTL_DETACHABLE || pin_session(c);
+	const int rc = is_sent ? call_daemon(c, cause) : 0;
 
-	if (release) {
-		const bool is_unaffected =
-			mark && !release->inflight_ms && mark == rf_lun_get_stall_mark(path);
-		const int settled = is_unaffected ? 0 : rf_lun_settle(path, *release);
-
-		rc = release->is_buffered ? replace_error_watch(s, index, path) : 0;
-		return settled ?: rc;
-	}
-	if (s->is_buffered && !s->error_watch[index])
-		replace_error_watch(s, index, path);
-	rc = s->is_buffered ? rf_lun_cache_drop(path) : 0;
-	if (!s->has_locked)
-		s->stall_mark[index] = rf_lun_get_stall_mark(path);
+	if (!rc && (!is_sent || !pin_session(c)))
+		return set_failure(cause, -EBUSY, "%s", "Failed to open the session again.");
+	if (rc == -EAGAIN || (rc == -EBUSY && c->result.error))
+		unpin_session(c);
+	if (rc == -EBUSY && c->request.node & RF_CTL_DETACHABLE)
+		detach_if_only_waiting(c->session);
 	return rc;
-}
-
-/*
- * Prepares the session's devices for a release, or for a new lock if `release` is NULL. Returns
- * 0, -EREMOTEIO if a device fails, or another -errno if the daemon does not answer. The daemon
- * is queried each time, because `ringfence reload` can add a LUN.
- */
-static int flush_luns(struct ringfence_pool *s, const struct rf_lun_release *release,
-		      struct ringfence_failure *failure)
-{
-	struct ringfence_pool_info *current;
-	int rc = rfl_pool_find(s->lease->path, s->lease->volume, &current, failure);
-	const struct ringfence_pool_info *pool = rc ? s->at_open : current;
-
-	for (uint32_t i = 0; i < pool->devices; i++) {
-		int error = flush_lun(s, i % RF_DEVICES_MAX, pool->device[i], release);
-
-		if (error)
-			rc = set_failure(
-				failure, -EREMOTEIO,
-				"%s: Failed to flush the page cache: %s. Buffered writes "
-				"may be lost. Check the device and its paths.",
-				pool->device[i], rf_error_text(-error));
-	}
-	for (uint32_t i = pool->devices; release && i < RF_DEVICES_MAX; i++)
-		replace_error_watch(s, i, NULL); /* A removed LUN must not stay open. */
-	ringfence_pool_list_free(current, 1);
-	return rc;
-}
-
-/* Works like flush_luns(), but waits until `until_ns` for the daemon's list of devices. */
-static int flush_devices(struct ringfence_pool *s, const struct rf_lun_release *release,
-			 uint64_t until_ns, struct ringfence_failure *failure)
-{
-	for (;; poll(NULL, 0, FLUSH_RETRY_MS)) {
-		int rc = flush_luns(s, release, failure);
-
-		if ((rc != -ETIMEDOUT && !is_daemon_unavailable(s, rc)) ||
-		    !rfl_ms_until(until_ns))
-			return rc;
-		if (!ringfence_pool_check(s, failure))
-			return -ESTALE;
-	}
 }
 
 /*
  * Sends a LOCK request. If `waits` is true, the daemon queues it until `until_ns`. A daemon
  * whose control socket is nearly full refuses that. The request is then repeated.
  */
-static int call_until_free(struct ringfence_pool *s, struct rfl_pool_call *c, bool waits,
-			   uint64_t until_ns, struct ringfence_failure *cause)
+static int call_until_free(struct rfl_pool_call *c, bool waits, uint64_t until_ns,
+			   struct ringfence_failure *cause)
 {
 	c->queue_until_ns = waits ? until_ns : 0;
-	for (int delay_ms = RETRY_MIN_MS;; delay_ms *= delay_ms < RETRY_MAX_MS ? 2 : 1) {
-		int rc = call_daemon(c, cause);
-		long long left_ms = rfl_ms_until(until_ns);
-		/* The jitter keeps the waiting hosts from retrying at the same moment. */
-		int ms = delay_ms - (int)(rf_ctl_now_ns() / 1000 % (unsigned)(delay_ms / 2));
+	for (int delay_ms = RETRY_MIN_MS;;) {
+		const int rc = request_lock(c, cause);
 		const bool retries = waits && (rc == -EAGAIN || rc == -EHOSTDOWN || rc == -EIO);
-		const bool is_unavailable = is_daemon_unavailable(s, rc);
+		const bool is_unavailable = is_daemon_unavailable(c->session, rc);
 
-		/* A cache that is merely slow to drop must not cost each offer. */
-		if (rc == -EBUSY && c->is_prepared)
-			c->to_prepare = NULL;
 		/* The lock may be free, and a request that does not wait has priority. */
-		if (rc == -EBUSY && c->queue_until_ns) {
+		if (rc == -EBUSY && c->queue_until_ns && !c->result.error) {
 			c->queue_until_ns = 0;
 			continue;
 		}
-		if (!left_ms || (!retries && !is_unavailable))
-			return rc;
-		if (is_unavailable && !ringfence_pool_check(s, cause))
+		if (is_unavailable && !ringfence_pool_check(c->session, cause))
 			return -ESTALE;
-		poll(NULL, 0, left_ms > 0 && left_ms < ms ? (int)left_ms : ms);
+		if (!rfl_ms_until(until_ns) || (!retries && !is_unavailable))
+			return rc;
+		delay_ms = back_off(delay_ms, until_ns);
 		c->queue_until_ns = waits ? until_ns : 0;
-		c->lock.flags |= retries ? RF_CTL_LOCK_WAIT : 0;
+		c->lock.flags |= retries || c->result.error ? RF_CTL_LOCK_WAIT : 0;
 		c->rows = 0;
 	}
+}
+
+/* Returns RF_CTL_DETACHABLE if the session may be detached during the call, and otherwise 0. */
+static uint32_t begin_waiting(struct ringfence_pool *s)
+{
+	bool is_detachable;
+
+	pthread_mutex_lock(&s->mutex);
+	is_detachable = !s->pins;
+	s->waiters += is_detachable;
+	pthread_mutex_unlock(&s->mutex);
+	return is_detachable ? RF_CTL_DETACHABLE : 0;
+}
+
+static void end_waiting(struct ringfence_pool *s, int rc)
+{
+	pthread_mutex_lock(&s->mutex);
+	s->waiters--;
+	/* An unresponsive daemon must not delay the return, so the next check then attaches. */
+	if (!s->waiters && (rc == -EAGAIN || rc == -ESTALE)) {
+		*s->is_lost |= rc == -ESTALE && s->is_detached;
+		attach_session(s);
+	} else if (s->is_detached) {
+		rfl_arm_timer(s->lease, 1);
+	}
+	pthread_mutex_unlock(&s->mutex);
 }
 
 static int set_lock_mode(struct ringfence_pool *s, const char *name, enum ringfence_mode mode,
 			 unsigned flags, int timeout_ms, struct ringfence_failure *failure)
 {
-	const bool is_buffered =
-		RF_RULE(LOCK_WRITEBACK, flags & RINGFENCE_LOCK_BUFFERED && s->at_open->devices);
-	const uint32_t inflight_ms = s->lease->isolation.inflight_ms ?: ASSUMED_INFLIGHT_MS;
-	const long long reply_ms =
-		timeout_ms < 0 ? -1 : (long long)timeout_ms + RF_CTL_REPLY_TIMEOUT_MS;
-	const bool is_tracked = s->runs_command && s->at_open->devices;
-	const bool prepares = mode != RINGFENCE_UNLOCKED && (is_buffered || is_tracked);
-	const bool is_probed = prepares || flags & RINGFENCE_LOCK_WAIT;
-	const struct rf_lun_release release = {s->is_buffered, s->was_killed ? inflight_ms : 0};
+	const bool waits = flags & RINGFENCE_LOCK_WAIT,
+		   is_buffered = flags & RINGFENCE_LOCK_BUFFERED;
 	struct rfl_pool_call c = {
-		.to_prepare = prepares ? s : NULL,
+		.session = s,
 		.socket = s->lease->path,
 		.request = {.verb = RF_CTL_LOCK,
 			    .node = (is_buffered ? RF_CTL_BUFFERED : 0) |
-				    (is_probed ? RF_CTL_PROBED : 0),
+				    (waits ? RF_CTL_PROBED : 0) |
+				    (s->was_killed ? RF_CTL_KILLED : 0),
 			    .epoch = s->lease->epoch},
 		.lock = {.session = s->lease->session,
 			 .mode = (uint16_t)mode,
-			 .flags = (uint16_t)(flags &
-					     ~(RINGFENCE_LOCK_WAIT | RINGFENCE_LOCK_BUFFERED))},
-		.until_ns = rfl_deadline_after(reply_ms)};
+			 .flags = flags & (RINGFENCE_LOCK_PERSISTENT | RINGFENCE_LOCK_ORPHAN)},
+		.reply_ms =
+			timeout_ms < 0 ? -1 : (long long)timeout_ms + RF_CTL_REPLY_TIMEOUT_MS};
 	struct ringfence_failure cause;
 	int rc = set_names(&c, s->lease->volume, name, failure);
 
-	if (!rc && (s->is_buffered || (is_tracked && s->has_locked)) &&
-	    mode != RINGFENCE_EXCLUSIVE)
-		rc = flush_devices(s, &release, c.until_ns, failure);
 	if (rc)
 		return rc;
-	c.until_ns = rfl_deadline_after(reply_ms); /* The writes may have used up the time. */
 	if (is_buffered)
 		s->is_buffered = true;
-	rc = call_until_free(s, &c, flags & RINGFENCE_LOCK_WAIT, rfl_deadline_after(timeout_ms),
-			     &cause);
+	c.lock.flags |= s->is_buffered ? RF_CTL_LOCK_GUARDED : 0;
+	c.request.node |= waits && !(flags & RINGFENCE_LOCK_ORPHAN) ? begin_waiting(s) : 0;
+	c.until_ns = rfl_deadline_after(c.reply_ms);
+	rc = call_until_free(&c, waits, rfl_deadline_after(timeout_ms), &cause);
+	if (c.request.node & RF_CTL_DETACHABLE)
+		end_waiting(s, rc);
 	if (rc)
-		set_failure(failure, rc, "%s: Failed to %s \"%s\": %s", s->lease->volume,
-			    mode == RINGFENCE_UNLOCKED ? "unlock" : "lock", name, cause.text);
+		set_failure(failure, rc, "%s: Failed to %s \"%s\": %s%s", s->lease->volume,
+			    mode == RINGFENCE_UNLOCKED ? "unlock" : "lock", name, cause.text,
+			    rc == -EINVAL ? " Restart ringfenced if it was upgraded." : "");
 	if (rc && failure && c.rows && c.row->h.kind == RF_CTL_ROW_HOLDER)
 		failure->holder = convert_holder(&c.row->holder);
 	free(c.row);
-	if (!rc && prepares && !c.is_prepared)
-		rc = flush_devices(s, NULL, c.until_ns, failure);
-	s->has_locked = true;
 	/* A reply can arrive late, so a grant counts only if the lease is still valid. */
 	if (!rc && mode != RINGFENCE_UNLOCKED && !ringfence_pool_check(s, failure))
 		return -ESTALE;
 	return rc;
+}
+
+static int call_for_job(const struct ringfence_pool *s, uint32_t action, int own_group,
+			struct ringfence_failure *failure)
+{
+	struct rfl_pool_call c = {
+		.socket = s->lease->path,
+		.request = {.verb = RF_CTL_JOB, .node = action, .epoch = s->lease->session},
+		.until_ns = rfl_deadline_after(action ? RF_CTL_REPLY_TIMEOUT_MS
+						      : RFL_RESTART_TIMEOUT_MS),
+		.sent_fd = own_group,
+		.received_fd = -1};
+	const int rc =
+		set_names(&c, s->lease->volume, NULL, failure) ?: call_daemon(&c, failure);
+
+	free(c.row);
+	if (rc || c.received_fd >= 0)
+		return rc ?: c.received_fd;
+	return set_failure(failure, -EPROTO, "ringfenced has passed no control group.");
+}
+
+int rfl_pool_start_job(struct ringfence_pool *s, int own_group,
+		       struct ringfence_failure *failure)
+{
+	const uint64_t until_ns = rfl_deadline_after(RFL_RESTART_TIMEOUT_MS);
+
+	for (int delay_ms = RETRY_MIN_MS;; delay_ms = back_off(delay_ms, until_ns)) {
+		const int rc = call_for_job(s, 0, own_group, failure);
+
+		if (!is_daemon_unavailable(s, rc) || !rfl_ms_until(until_ns))
+			return rc;
+		if (!ringfence_pool_check(s, failure))
+			return -ESTALE;
+	}
+}
+
+void rfl_pool_rename_job(struct ringfence_pool *s)
+{
+	call_for_job(s, RF_CTL_JOB_RENAME, -1, NULL);
 }
 
 int ringfence_lock(struct ringfence_pool *s, const char *name, enum ringfence_mode mode,

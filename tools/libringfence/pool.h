@@ -14,16 +14,15 @@ struct ringfence_pool {
 	struct ringfence_pool_info
 		*at_open;         /* Describes the pool when the session was opened. */
 	_Atomic bool is_buffered; /* A request had the flag RINGFENCE_LOCK_BUFFERED. */
-	_Atomic bool has_locked;
-	/* Holds rf_lun_get_stall_mark() of each LUN from before the session's first lock. */
-	_Atomic uint64_t stall_mark[RF_DEVICES_MAX];
 	/*
-	 * Holds a descriptor of each LUN plus 1, or 0. It was opened before the buffered
-	 * writes, so it reports their errors even if another process has flushed the LUN.
+	 * A waiter is not a holder, so a session that only waits is closed in the daemon until
+	 * a lock is offered. `mutex` protects the next three fields.
 	 */
-	_Atomic int error_watch[RF_DEVICES_MAX];
-	bool runs_command; /* The holder is a command, which can exit with writes in flight. */
-	bool was_killed;   /* A signal has ended that command. */
+	bool is_detached;
+	unsigned waiters; /* Counts the calls that can wait while the session is detached. */
+	unsigned pins;    /* Counts the calls that need the session or may have got a lock. */
+	unsigned forks;   /* Holds the process's count of forks from before the session. */
+	bool was_killed; /* A signal has ended a process that wrote under the session's lock. */
 	/* Forked processes share this flag, because only one of them receives an event. */
 	_Atomic bool *is_lost;
 };
@@ -35,5 +34,19 @@ uint64_t rfl_deadline_after(long long timeout_ms);
  */
 int rfl_pool_find(const char *socket, const char *name, struct ringfence_pool_info **pool,
 		  struct ringfence_failure *failure);
+/*
+ * Makes the session last until a new control group is empty. `own_group` is a descriptor of the
+ * caller's group, or -1. Returns a descriptor of the new group, or -errno.
+ */
+int rfl_pool_start_job(struct ringfence_pool *s, int own_group,
+		       struct ringfence_failure *failure);
+/* Makes the listings name the caller as the session's process, if the daemon answers. */
+void rfl_pool_rename_job(struct ringfence_pool *s);
+/* Finds a pool by its identity. Returns false if the daemon lacks it or does not answer at
+ * once. */
+bool rfl_pool_identify(const char *socket, const uint8_t *uuid, struct rf_ctl_pool *pool);
+/* Lists the processes of this host, each with an rf_ctl_state. See ringfence_pool_holders(). */
+int rfl_pool_list_processes(const char *socket, const char *pool, const char *name,
+			    struct ringfence_holder **rows, struct ringfence_failure *failure);
 
 #endif

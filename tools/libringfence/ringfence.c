@@ -32,6 +32,11 @@
  */
 #define EVENTS_PER_CHECK 64
 #define RECONNECT_MS 100
+/*
+ * Forked processes share the timer, but not a connection that one of them opens later. That
+ * process can exit at any time, so the timer then wakes the others at this interval.
+ */
+#define SHARED_CHECK_NS (1000ull * MS_NS)
 #define HOST_LEASE_ENDED "The host was evicted or is leaving the pool, or its lease has expired"
 
 int rfl_fail(struct ringfence *r, int error, const char *format, ...)
@@ -122,9 +127,12 @@ int rfl_query_daemon(struct ringfence *r, struct rf_ctl_request *q,
 
 void rfl_arm_timer(struct ringfence *r, uint64_t at_ns)
 {
-	struct itimerspec t = {
-		.it_value = {(time_t)(at_ns / 1000000000u), (long)(at_ns % 1000000000u)}};
+	struct itimerspec t = {0};
 
+	if (r->reconnect_ns && r->held)
+		at_ns = MIN(at_ns ?: UINT64_MAX, rf_ctl_now_ns() + SHARED_CHECK_NS);
+	t.it_value =
+		(struct timespec){(time_t)(at_ns / 1000000000u), (long)(at_ns % 1000000000u)};
 	timerfd_settime(r->timer, TFD_TIMER_ABSTIME, &t, NULL);
 }
 
@@ -304,11 +312,15 @@ static int read_lease_events(struct ringfence *r, int timeout_ms)
 
 static void replace_connection(struct ringfence *r)
 {
+	const bool is_due = rf_ctl_now_ns() >= r->reconnect_ns;
+
+	if (is_due)
+		r->reconnect_ns = rf_ctl_now_ns() + RECONNECT_MS * MS_NS;
+	rfl_arm_timer(r, r->reconnect_ns);
 	if (r->run_fd >= 0)
 		close_run_connection(r);
-	if (rf_ctl_now_ns() < r->reconnect_ns)
+	if (!is_due)
 		return;
-	r->reconnect_ns = rf_ctl_now_ns() + RECONNECT_MS * MS_NS;
 	rfl_session_reconnect(r);
 	if (r->run_fd >= 0 && read_lease_events(r, RECONNECT_MS) < 0)
 		close_run_connection(r);
@@ -421,6 +433,49 @@ static void begin_leadership(struct ringfence *r, const struct rf_ctl_event *e)
 	r->incarnation = e->incarnation;
 	*r->error = 0;
 	schedule_lease_query(r);
+}
+
+void rfl_session_detach(struct ringfence *r)
+{
+	union rf_ctl_packet p;
+
+	rfl_session_withdraw(r);
+	if (r->presence_fd >= 0)
+		close(r->presence_fd);
+	r->presence_fd = -1;
+	r->reconnect_ns = 0;
+	rfl_arm_timer(r, r->lost);
+	if (r->run_fd < 0)
+		return;
+	/* The ID is free again when the daemon has closed its end. */
+	shutdown(r->run_fd, SHUT_WR);
+	while (rf_ctl_receive(r->run_fd, &p, RF_CTL_REPLY_TIMEOUT_MS) > 0)
+		;
+	close_run_connection(r);
+}
+
+int rfl_session_attach(struct ringfence *r)
+{
+	union rf_ctl_packet p;
+	int rc;
+
+	rfl_session_announce(r);
+	rc = open_run_connection(r);
+	/* The daemon sends this event at once if the lease is active. */
+	if (!rc && (rc = rf_ctl_receive(r->run_fd, &p, RF_CTL_REPLY_TIMEOUT_MS)) >= 0)
+		rc = rc && p.h.kind == RF_CTL_EVENT && p.event.event == RF_CTL_EV_BEGIN &&
+				     p.event.epoch == r->epoch
+			     ? 0
+			     : -ESTALE;
+	if (rc) {
+		rfl_session_detach(r);
+		return rc;
+	}
+	r->deadline_ns = p.event.deadline_ns;
+	schedule_lease_query(r);
+	if (r->isolation.check)
+		rfl_arm_timer(r, r->next_query_ns = 1);
+	return 0;
 }
 
 long long rfl_ms_until(uint64_t end_ns)

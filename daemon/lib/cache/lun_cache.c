@@ -173,6 +173,8 @@ static int settle_device(int fd, const char *path, const char *name, void *relea
 	uint64_t completed = 0;
 
 	(void)path;
+	if (rc && r->on_write_error)
+		r->on_write_error(r->arg);
 	rc = rc ?: count_writes(name, &first);
 	for (uint32_t idle_ms = 0; !rc && !(rc = count_writes(name, &now)) && now.pending;
 	     usleep(POLL_US)) {

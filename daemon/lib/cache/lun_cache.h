@@ -14,6 +14,9 @@ struct rf_lun_release {
 	bool is_buffered; /* The holder has used the page cache. */
 	/* If the holder was killed, the maximum in-flight time of its writes; otherwise 0. */
 	uint32_t inflight_ms;
+	/* This optional function runs as soon as a device has reported a write error. */
+	void (*on_write_error)(void *arg);
+	void *arg;
 };
 
 /*

@@ -24,6 +24,7 @@ enum rf_status_object {
 	RF_STATUS_REFUSED,
 	RF_STATUS_SERVICES,
 	RF_STATUS_STANDBYS,
+	RF_STATUS_PROCESSES,
 	RF_STATUS_EVENT,
 	RF_STATUS_OBJECT_COUNT
 };
@@ -83,6 +84,7 @@ static inline const char *rf_status_object_name(enum rf_status_object object)
 		[RF_STATUS_REFUSED] = "refused",
 		[RF_STATUS_SERVICES] = "services",
 		[RF_STATUS_STANDBYS] = "standbys",
+		[RF_STATUS_PROCESSES] = "processes",
 		[RF_STATUS_EVENT] = "event",
 	};
 

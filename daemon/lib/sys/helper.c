@@ -93,12 +93,17 @@ ssize_t rf_packet_try_receive(int socket, void *packet, size_t bytes, int *fd, u
 			   .msg_control = c.buffer,
 			   .msg_controllen = CMSG_LEN(fds * sizeof(int))};
 	ssize_t n = recvmsg(socket, &m, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
-	const struct cmsghdr *h = n > 0 ? CMSG_FIRSTHDR(&m) : NULL;
+	const struct cmsghdr *h = n >= 0 ? CMSG_FIRSTHDR(&m) : NULL;
 
 	for (unsigned i = 0; i < fds; i++)
 		fd[i] = -1;
 	if (h && h->cmsg_type == SCM_RIGHTS)
 		memcpy(fd, CMSG_DATA(h), h->cmsg_len - CMSG_LEN(0));
+	/* An empty packet looks like the end of the connection, but can carry descriptors. */
+	for (unsigned i = 0; !n && i < fds && fd[i] >= 0; i++) {
+		close(fd[i]);
+		fd[i] = -1;
+	}
 	return n;
 }
 

@@ -3,7 +3,10 @@
  * Tracks and signals a process tree through its cgroup and through /proc. See process_tree.h.
  */
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
+#include <fts.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -47,23 +50,42 @@ static const char *find_cgroup_mount(void)
 }
 
 /*
- * Writes the directory of this process's cgroup to `path`. Returns false if it cannot be
- * determined.
+ * Writes the directory of the cgroup of a process to `path`. Returns false if it cannot be
+ * determined. The path of a cgroup outside the caller's namespace starts with "/..".
  */
-static bool get_own_cgroup(char *path, size_t bytes)
+static bool get_cgroup_path(pid_t pid, char *path, size_t bytes)
 {
 	const char *mount = find_cgroup_mount();
-	char line[1024], at[256] = "";
-	FILE *f = *mount ? fopen("/proc/self/cgroup", "re") : NULL;
+	char line[PATH_MAX];
+	bool is_found = false;
+	FILE *f;
 
-	while (f && fgets(line, sizeof(line), f))
-		if (!strncmp(line, "0::/", 4)) {
-			line[strcspn(line, "\n")] = 0;
-			snprintf(at, sizeof(at), "%.255s", line + 3);
-		}
+	snprintf(line, sizeof(line), pid ? "/proc/%d/cgroup" : "/proc/self/cgroup", (int)pid);
+	f = *mount ? fopen(line, "re") : NULL;
+	while (f && !is_found && fgets(line, sizeof(line), f))
+		is_found = !strncmp(line, "0::/", 4) && strncmp(line, "0::/..", 6);
 	if (f)
 		fclose(f);
-	return *at && snprintf(path, bytes, "%s%s", mount, at[1] ? at : "") < (int)bytes;
+	line[strcspn(line, "\n")] = 0;
+	return is_found &&
+	       snprintf(path, bytes, "%s%s", mount, line[4] ? line + 3 : "") < (int)bytes;
+}
+
+int rf_cgroup_open(pid_t pid)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	if (!get_cgroup_path(pid, path, sizeof(path)))
+		return -ENOENT;
+	fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	return fd < 0 ? -errno : fd;
+}
+
+/* The path leads through the parent, so that it also serves rmdir(2). */
+void rf_tree_from_fd(struct rf_tree *t, int fd, const char *name)
+{
+	snprintf(t->cgroup, sizeof(t->cgroup), "/proc/self/fd/%d/../%s", fd, name);
 }
 
 /* Does nothing before Linux 5.14, which added cgroup.kill. */
@@ -84,8 +106,9 @@ void rf_tree_find(struct rf_tree *t, const char *name)
 {
 	char own[RF_TREE_PATH_BYTES];
 
-	if (!get_own_cgroup(own, sizeof(own)) || snprintf(t->cgroup, sizeof(t->cgroup), "%s/%s",
-							  own, name) >= (int)sizeof(t->cgroup))
+	if (!get_cgroup_path(0, own, sizeof(own)) ||
+	    snprintf(t->cgroup, sizeof(t->cgroup), "%s/%s", own, name) >=
+		    (int)sizeof(t->cgroup))
 		*t->cgroup = 0;
 }
 
@@ -96,24 +119,59 @@ void rf_tree_create(struct rf_tree *t, const char *name)
 		*t->cgroup = 0;
 }
 
+/* The key covers all cgroups below (Documentation/admin-guide/cgroup-v2.rst). */
 bool rf_tree_is_empty(const struct rf_tree *t)
 {
 	char path[RF_TREE_PATH_BYTES + 32], text[128] = "";
+	ssize_t rc;
 
 	if (!*t->cgroup)
 		return true;
 	snprintf(path, sizeof(path), "%s/cgroup.events", t->cgroup);
-	if (rf_sysfs_read(path, text, sizeof(text) - 1) < 0)
-		return true; /* The cgroup was removed, which is possible only when it is empty.
-			      */
-	return !strstr(text, "populated 1");
+	rc = rf_sysfs_read(path, text, sizeof(text) - 1);
+	/* Only an empty cgroup can be removed. */
+	return rc == -ENOENT || rc == -ENODEV || strstr(text, "populated 0");
+}
+
+static FTS *open_cgroup_walk(const struct rf_tree *t)
+{
+	return fts_open((char *[]){(char *)t->cgroup, NULL},
+			FTS_PHYSICAL | FTS_NOCHDIR | FTS_NOSTAT, NULL);
 }
 
 void rf_tree_destroy(struct rf_tree *t)
 {
-	if (*t->cgroup)
-		rmdir(t->cgroup);
+	FTS *walk =
+		*t->cgroup && rmdir(t->cgroup) && errno == EBUSY ? open_cgroup_walk(t) : NULL;
+
+	for (const FTSENT *e; walk && (e = fts_read(walk));)
+		if (e->fts_info == FTS_DP)
+			rmdir(e->fts_path);
+	if (walk)
+		fts_close(walk);
 	*t->cgroup = 0;
+}
+
+pid_t rf_tree_signal_members(const struct rf_tree *t, int sig)
+{
+	FTS *walk = open_cgroup_walk(t);
+	pid_t first = 0;
+
+	if (sig == SIGKILL)
+		kill_cgroup(t);
+	for (const FTSENT *e; walk && (e = fts_read(walk));) {
+		FILE *f = strcmp(e->fts_name, "cgroup.procs") ? NULL : fopen(e->fts_path, "re");
+
+		/* A process outside the caller's PID namespace is listed as 0. */
+		for (int pid; f && fscanf(f, "%d", &pid) == 1;)
+			if (pid > 0 && !kill(pid, sig))
+				first = first ?: pid;
+		if (f)
+			fclose(f);
+	}
+	if (walk)
+		fts_close(walk);
+	return first;
 }
 
 struct pid_list {

@@ -33,6 +33,15 @@ void rf_tree_create(struct rf_tree *tree, const char *name);
  * caller's cgroup. Use this when another process has already called rf_tree_create().
  */
 void rf_tree_find(struct rf_tree *tree, const char *name);
+/* Sets up `tree` for the cgroup `name`, which is open as `fd` for as long as `tree` is used. */
+void rf_tree_from_fd(struct rf_tree *tree, int fd, const char *name);
+/* Opens the cgroup of a process, or of the caller if `pid` is 0. Returns the fd or -errno. */
+int rf_cgroup_open(pid_t pid);
+/*
+ * Sends a signal, which may be 0, to each process in the cgroup and in the cgroups below it.
+ * Returns one of these processes, or 0 if none is visible.
+ */
+pid_t rf_tree_signal_members(const struct rf_tree *tree, int sig);
 /*
  * Sends a signal to all descendants of `root`, except members of the process group
  * `except_pgid`. Pass 0 for `root` if it has exited, and 0 for `except_pgid` to exempt no
@@ -45,7 +54,7 @@ void rf_tree_signal(const struct rf_tree *tree, pid_t root, pid_t except_pgid, i
  * Also returns true if no such cgroup could be created.
  */
 bool rf_tree_is_empty(const struct rf_tree *tree);
-/* Removes the cgroup that tracked a process and its descendants. The cgroup must be empty. */
+/* Removes the cgroup and the cgroups below it, unless they have processes. */
 void rf_tree_destroy(struct rf_tree *tree);
 
 #endif

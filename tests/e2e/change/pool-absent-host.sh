@@ -27,15 +27,14 @@ lab_stop_node 1
 expect_exit 0 tool 3 lock --timeout 60 "$LAB_POOL" one -- true
 expect "node 2 still has a key" lab_has_no_key 2 data2
 
-echo "Node 2 waits for its old session, but not for a session that waits for the lease."
+echo "Node 2 waits for its old session, but not for a command that waits for the lease."
 names_old_sessions() { [[ $(tool 2 status 2>&1) = *"sessions of an earlier lease"* ]]; }
-has_two_sessions() { [ "$(grep -cE ":$(stat -c %i "$(lab_socket 2).sessions") [0-9]{3}" /proc/locks)" = 2 ]; }
 lab_node 2
 must 60 "the status of node 2 names the reason" names_old_sessions
 tool 2 lock --timeout 60 "$LAB_POOL" one -- true &
 waiter=$!
 LAB_PIDS+=("$waiter")
-must 30 "the new session waits" has_two_sessions
+never 1 "the command gives up" lab_has_exited "$waiter"
 expect "node 2 has registered" lab_has_no_key 2
 client_kill old
 expect_exit 0 wait "$waiter"

@@ -22,20 +22,25 @@ start_holders() {
 	done
 }
 
+# lock_on NODE ARGUMENT...: run `ringfence lock` of the release that is installed on the node.
+lock_on() {
+	"${LAB_PROGRAM[$1]%d}" --socket "$(lab_socket "$1")" lock "${@:2}"
+}
+
 expect_locks_work() {
 	local i job jobs=() exclusive="mkdir $LAB/job && sleep 0.3 && rmdir $LAB/job"
 	# A holder gives up after its isolation timeout, unless it understands the daemon's replies.
 	never $((ISOLATION_S + 1)) "a holder exits" eval "lab_has_exited ${holder[1]} || lab_has_exited ${holder[2]}"
 	for i in 1 2; do
-		expect_exit 1 tool $((3 - i)) lock -n "$LAB_POOL" "lock$i" true
-		expect_exit 1 tool $((3 - i)) lock -n "$LAB_POOL" "library$i" true
+		expect_exit 1 lock_on $((3 - i)) -n "$LAB_POOL" "lock$i" true
+		expect_exit 1 lock_on $((3 - i)) -n "$LAB_POOL" "library$i" true
 		client_expect "old$i" "holders library$i" "$i:$EXCLUSIVE ok"
 		client_expect "old$i" pools "$LAB_POOL .*ok"
 		client_expect "old$i" "set library$i $SHARED"
 		client_expect "old$i" "set library$i $EXCLUSIVE"
 	done
 	for i in 1 2; do
-		tool "$i" lock -w 60 "$LAB_POOL" job -c "$exclusive" &
+		lock_on "$i" -w 60 "$LAB_POOL" job -c "$exclusive" &
 		jobs+=($!)
 		"$old_bin/ringfence" --socket "$(lab_socket "$i")" lock -w 60 "$LAB_POOL" job -c "$exclusive" &
 		jobs+=($!)

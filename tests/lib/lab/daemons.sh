@@ -27,8 +27,9 @@ lab_spawn_daemon() {
 			mount -t tmpfs tmpfs /sys/block
 			[ -z "$3" ] || ln -s "../class/block/${3##*/}" /sys/block
 		fi
-		shift 3; exec "$@"' - \
-		"${LAB_HOST[i]-}" "${LAB_FENCE:-target}" "${LAB_PATH_DEV[$i]-}" \
+		[ -z "$4" ] || mount -nt cgroup2 -o "$4" cgroup2 /sys/fs/cgroup
+		shift 4; exec "$@"' - \
+		"${LAB_HOST[i]-}" "${LAB_FENCE:-target}" "${LAB_PATH_DEV[$i]-}" "${LAB_CGROUP_OPTIONS-}" \
 		${LAB_ENTER[i]-} ${LAB_UNDER-} "${LAB_PROGRAM[i]-$LAB_BIN/ringfenced}" --config "$LAB/node$i.conf" \
 		--socket "$(lab_socket "$i")" >>"$LAB/node$i.log" 2>&1 &
 	LAB_DAEMON[$i]=$!

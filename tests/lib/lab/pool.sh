@@ -6,6 +6,9 @@
 LAB_POOL=pool0
 LAB_SECTION=pool
 LAB_VOLUME=$LAB_POOL
+# `ip netns exec` hides the control groups, so each daemon mounts them again. Other options would change those of
+# the whole host (apply_cgroup_root_flags() in kernel/cgroup/cgroup.c).
+LAB_CGROUP_OPTIONS=$(findmnt -nt cgroup2 -o FS-OPTIONS | head -n 1)
 
 # lab_begin_pool HOSTS [FORMAT-OPTION...]: call lab_begin for a pool with fence = expiry and no data
 # device. The option --nodes adds spare node IDs.

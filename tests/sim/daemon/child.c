@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "daemon/locks/service.h"
+#include "daemon/locks/guard.h"
 #include "entry.h"
 #include "daemon/hooks/protocol.h"
 #include "tests/sim/core/pool.h"
@@ -296,12 +296,13 @@ int days_helper(struct rf_helper *h, const char *name, void (*work)(void *arg, i
 	c = child_of(m, h->pid);
 	if (!c)
 		return -EAGAIN;
-	/* This helper gets no request. The simulated programs leave it no write to wait for. */
-	if (!strcmp(name, "ringfence-sync")) {
-		const struct rf_writeback_reply success = {0};
+	snprintf(c->name, sizeof(c->name), "%s", name);
+	if (!strcmp(name, RF_GUARD_NAME)) {
+		const struct rf_guard_reply greeting = {.is_greeting = true,
+							.pid = (uint32_t)c->pid};
 
-		send_to_daemon(m, c, &success, sizeof(success));
-		child_exit(c);
+		c->orphan = true;
+		send_to_daemon(m, c, &greeting, sizeof(greeting));
 		return 0;
 	}
 	c->work = work;
@@ -310,7 +311,6 @@ int days_helper(struct rf_helper *h, const char *name, void (*work)(void *arg, i
 	if (!c->copy)
 		abort();
 	memcpy(c->copy, daemon, sizeof(struct daemon));
-	snprintf(c->name, sizeof(c->name), "%s", name);
 	return 0;
 }
 
@@ -349,20 +349,24 @@ static void read_child_requests(struct machine *m, struct child *c)
 	ssize_t n;
 
 	/* A helper process reads its own requests after a random delay. */
-	if (c->kind == CHILD_HELPER) {
+	if (c->work) {
 		schedule_timer(m, rng_range(&test_env->rng, RF_MS_NS, HELPER_NS), LATER_CHILD,
 			       (uint32_t)(c - m->child), c->serial);
 		return;
 	}
 	while ((n = recv(c->fd, &q, sizeof(q), MSG_DONTWAIT)) > 0) {
-		if (c->kind == CHILD_FENCER && n == (ssize_t)sizeof(q.fence))
+		/* The simulated programs leave their guard no write to wait for. */
+		if (c->kind == CHILD_HELPER)
+			send_to_daemon(m, c, &(struct rf_guard_reply){0},
+				       sizeof(struct rf_guard_reply));
+		else if (c->kind == CHILD_FENCER && n == (ssize_t)sizeof(q.fence))
 			serve_fence(m, c, &q.fence);
 		else if (c->kind == CHILD_RUNNER && q.stop.verb == HOOK_STOP)
 			serve_stop(m, &q.stop);
 		else if (c->kind == CHILD_RUNNER)
 			serve_hook(m, &q.hook);
 	}
-	if (n == 0)
+	if (n == 0 || (c->kind == CHILD_HELPER && errno == ECONNRESET))
 		child_exit(c);
 }
 

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "entry.h"
+#include "daemon/locks/guard.h"
 #include "daemon/locks/locks.h"
 #include "ringfence/control.h"
 
@@ -19,6 +20,8 @@ bool __wrap_rf_storage_is_responding(struct daemon *d);
 int __wrap_rf_storage_wait(struct daemon *d, const char *socket, const char *why);
 int __wrap_rf_helper_start(struct rf_helper *h, const char *name,
 			   void (*work)(void *arg, int socket), void *arg);
+int __wrap_rf_guard_connect(struct rf_helper *forker, const struct rf_guard_identity *id,
+			    bool *is_new);
 int __wrap_rf_restart_begin(struct daemon *d);
 int __wrap_rf_restore_checkpoint(struct daemon *d);
 void *__wrap_rf_restart_lock_checkpoint(const struct area_state *p);
@@ -77,6 +80,17 @@ int __wrap_rf_helper_start(struct rf_helper *h, const char *name,
 			   void (*work)(void *arg, int socket), void *arg)
 {
 	return days_helper(h, name, work, arg);
+}
+
+int __wrap_rf_guard_connect(struct rf_helper *forker, const struct rf_guard_identity *id,
+			    bool *is_new)
+{
+	struct rf_helper guard;
+
+	(void)forker;
+	(void)id;
+	*is_new = true;
+	return days_helper(&guard, RF_GUARD_NAME, NULL, NULL) ?: guard.fd;
 }
 
 /*

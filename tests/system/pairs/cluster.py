@@ -94,6 +94,7 @@ class Host:
         self.is_dismissed = False  # An administrator has tried to stop or fence the host, and has not restarted it.
         self.is_fenced = False
         self.is_retired = False
+        self.has_failed = False  # The host has been unable to renew its lease, or has been dismissed.
         # The list of LUNs that the host has declared lies between these two sets.
         self.certain_luns = self.paths.keys() - {QUORUM, ADDED_LUN}
         self.possible_luns = set(self.certain_luns)

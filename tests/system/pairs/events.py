@@ -187,6 +187,31 @@ class WaiterStop(Event):
         self.waiter.set_suspended(False)
 
 
+class ManyWaiters(Event):
+    """Piles up more waiters for one lock than the daemon has sessions. They must delay no other lock."""
+
+    needs_client = True
+    COUNT = 400
+
+    async def prepare(self) -> None:
+        self.holder = await self.workload.hold(self.bystander, self.name, "exclusive")
+
+    async def begin(self) -> None:
+        command = f"ringfence lock pool0 {self.name} --wait -- true".split()
+        self.waiters = [await asyncio.to_thread(self.victim.spawn, *command) for _ in range(self.COUNT)]
+
+    async def repair(self) -> None:
+        self.holder.release()
+
+    async def finish(self) -> None:
+        if not await wait_until(lambda: None not in (waiter.poll() for waiter in self.waiters), 3 * PROGRESS_TIMEOUT):
+            raise Failure("G3-not-served", f"a waiter for {self.name} on {self.victim} did not get its lock")
+        # A command also fails if its host is stopped or evicted, or has no daemon at its start.
+        if not self.victim.has_failed and b" restarting node=" not in self.victim.log.read_bytes():
+            if statuses := [waiter.returncode for waiter in self.waiters if waiter.returncode]:
+                raise Failure("G4-request-failed", f"{len(statuses)} waiters failed, the first with {statuses[0]}")
+
+
 # ---- daemons ----
 
 class DaemonRestart(Event):
@@ -502,6 +527,7 @@ EVENTS: dict[str, type[Event]] = {
     "holder-stop": HolderStop,
     "holder-fork": HolderFork,
     "waiter-stop": WaiterStop,
+    "many-waiters": ManyWaiters,
     "daemon-crash": DaemonRestart,
     "daemon-restart": DaemonRestart,
     "daemon-freeze": DaemonFreeze,

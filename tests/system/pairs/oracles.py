@@ -82,6 +82,7 @@ class Oracles:
         record.isolated = 0 if is_in_contact else record.isolated + elapsed
         record.had_read_errors |= "loss" in host.paths[QUORUM].faults
         record.was_dismissed |= host.is_dismissed
+        host.has_failed |= host.is_dismissed or not host.can_renew
         record.may_be_evicted |= (host.is_dismissed or record.silent > SUSPECT - EARLY_MARGIN or
                                   record.unrenewed > RENEWAL_TIMEOUT - EARLY_MARGIN - PATH_POLL)
         # The library samples the contact four times in each timeout.

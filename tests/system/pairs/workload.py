@@ -47,8 +47,9 @@ class Client:
         return self.state == "held" and any(read_process_state(pid) != "Z" for pid in self.pids)
 
     def has_sent_request(self) -> bool:
-        """Returns True while `ringfence lock` has a connection for its request beside that of its session."""
-        return sum(fd.is_socket() for fd in Path(f"/proc/{self.process.pid}/fd").glob("*")) > 1
+        """Returns True if the daemon lists the process as a waiter."""
+        status = self.host.spawn("ringfence", "status", "--json", stdout=subprocess.PIPE).communicate()[0]
+        return f'"pid": {self.process.pid},'.encode() in status
 
     def conflicts_with(self, other: "Client") -> bool:
         return other is not self and other.lock == self.lock and not self.kind == other.kind == "shared"

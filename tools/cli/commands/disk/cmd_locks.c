@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Implements `ringfence locks`, which reads from the quorum disks which host holds each lock.
  */
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +12,10 @@
 #include "tools/cli/lib/disk/each_area.h"
 #include "tools/cli/lib/disk/node_slots.h"
 #include "tools/cli/lib/disk/pool_read.h"
+#include "tools/cli/lib/status/lock_processes.h"
+#include "tools/cli/lib/status/status_json.h"
 #include "tools/cli/output.h"
+#include "tools/libringfence/pool.h"
 
 static const char *wanted_name, *wanted_node;
 
@@ -107,7 +111,24 @@ static void print_lock_tables(struct json_object *rows, struct json_object *unre
 		puts(wanted_name || wanted_node ? "No matching lock is held."
 						: "No lock is held.");
 	}
-	fflush(stdout);
+}
+
+/* Adds the processes of this host, if its daemon serves the pool. Returns their rows or NULL.
+ */
+static struct json_object *add_local_processes(struct json_object *doc,
+					       const struct disk_set *set, uint32_t only)
+{
+	struct control_status s = {0};
+	struct json_object *rows = NULL;
+	struct rf_ctl_pool pool;
+
+	if (rfl_pool_identify(tool.socket, rf_super_origin(&set->area.super), &pool) &&
+	    (!only || only == pool.node) && lock_processes_add(&s, pool.name, wanted_name))
+		json_lock_processes(rows = out_array(doc, "processes"), &s);
+	else
+		out_null(doc, "processes");
+	free(s.lock_process);
+	return rows;
 }
 
 /* Prints the locks of the node `only`, or of all nodes if `only` is 0. */
@@ -115,7 +136,7 @@ static int print_pool_locks(const struct disk_set *set, uint32_t only)
 {
 	const struct pool_locks locks = pool_read_locks(set, wanted_name);
 	uint64_t until_ns = rf_boot_ns() + 2 * RF_MS_NS * set->area.super.timing.heartbeat_ms;
-	struct json_object *doc = out_doc(), *rows, *unreadable;
+	struct json_object *doc = out_doc(), *rows, *unreadable, *processes;
 	static struct lock_host hosts[RF_NODES_MAX + 1];
 	char pool[RF_NAME_BYTES];
 	struct merge_reader g;
@@ -138,8 +159,12 @@ static int print_pool_locks(const struct disk_set *set, uint32_t only)
 	merge_free(&g);
 	free(locks.list);
 	bad = json_object_array_length(unreadable);
-	if (!tool.json)
+	processes = add_local_processes(doc, set, only);
+	if (!tool.json) {
 		print_lock_tables(rows, unreadable);
+		lock_processes_print(processes, false, UINT_MAX);
+		fflush(stdout);
+	}
 	out_end(doc);
 	if (!bad)
 		return 0;

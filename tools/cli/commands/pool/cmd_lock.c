@@ -4,10 +4,11 @@
  * command is supervised in the same manner as that of `ringfence run`.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <paths.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -19,8 +20,6 @@
 /* A daemon that is being started creates its control socket within this time. */
 #define DAEMON_START_MS 3000
 #define DAEMON_POLL_MS 100
-/* Shell scripts use the descriptors below this number for their own redirections. */
-#define INHERITED_FD_MIN 10
 
 static uint32_t timeout_ms, isolation_ms, kill_after_ms = LAUNCHER_KILL_AFTER_MS,
 					  conflict_code = RF_EXIT_NO;
@@ -143,7 +142,6 @@ static int acquire_lock(struct held_lock *h, const char *pool)
 		rc = open_session(h, pool, until_ns);
 		if (rc)
 			continue;
-		h->session->runs_command = true;
 		rc = ringfence_lock(h->session, h->name,
 				    is_shared ? RINGFENCE_SHARED : RINGFENCE_EXCLUSIVE, flags,
 				    get_remaining_ms(until_ns), &h->failure);
@@ -151,25 +149,58 @@ static int acquire_lock(struct held_lock *h, const char *pool)
 	return rc == -ESTALE && has_timeout ? -ETIMEDOUT : rc;
 }
 
-/* Closing the session also releases the lock, but neither waits nor reports a failed flush. */
+/*
+ * Closing the session also releases the lock, but neither waits nor reports a failed writeback.
+ * Only the daemon can confirm buffered writes, so the command then waits for it.
+ */
 static const char *release_lock(void *lock, bool was_killed)
 {
+	static char text[sizeof(((struct held_lock *)0)->failure.text) + 64];
 	struct held_lock *h = lock;
+	const bool needs_result = !skips_flush && h->session->at_open->devices;
 	int rc;
 
-	h->session->was_killed = was_killed;
-	rc = ringfence_unlock(h->session, h->name, UNLOCK_TIMEOUT_MS, &h->failure);
-	return rc == -EREMOTEIO ? h->failure.text : NULL;
+	/* Without a job and the page cache, only this flag makes the daemon await the writes.
+	 */
+	h->session->was_killed = was_killed || (closes && skips_flush);
+	do
+		rc = ringfence_unlock(h->session, h->name, UNLOCK_TIMEOUT_MS, &h->failure);
+	while (needs_result && (rc == -ETIMEDOUT || rc == -ECONNREFUSED || rc == -EBUSY) &&
+	       ringfence_pool_check(h->session, &h->failure));
+	if (rc == -EREMOTEIO)
+		return h->failure.text;
+	snprintf(text, sizeof(text), "%s Buffered writes may be lost.", h->failure.text);
+	return rc && needs_result ? text : NULL;
 }
 
-static bool pass_to_command(int fd)
+static void name_supervisor(void *lock)
 {
-	return fd < 0 || fcntl(fd, F_DUPFD, INHERITED_FD_MIN) >= 0;
+	rfl_pool_rename_job(((struct held_lock *)lock)->session);
+}
+
+/*
+ * Has the daemon create the control group that keeps the lock (rule LOCK_JOB). Both processes
+ * of this tool keep its descriptor, whose file lock shows that the group is supervised.
+ */
+static int create_job(struct held_lock *h, struct rf_tree *tree)
+{
+	const int own = rf_cgroup_open(0);
+	const int fd = rfl_pool_start_job(h->session, own < 0 ? -1 : own, &h->failure);
+
+	if (own >= 0)
+		close(own);
+	if (fd < 0)
+		return fail(get_lock_exit_code(fd), "%s: The command was not started. %s",
+			    h->session->lease->volume, h->failure.text);
+	rf_tree_from_fd(tree, fd, rf_ctl_job_name(h->session->lease->session).text);
+	return flock(fd, LOCK_SH) ? fail(RF_EXIT_AGAIN, "Failed to lock the control group: %m.")
+				  : 0;
 }
 
 static int run_with_lock(struct held_lock *h, char **argv)
 {
 	struct ringfence *lease = h->session->lease;
+	struct rf_tree tree = {0};
 	struct launch launch = {.lease = lease,
 				.argv = argv,
 				.kill_after_ms = kill_after_ms,
@@ -177,21 +208,20 @@ static int run_with_lock(struct held_lock *h, char **argv)
 						    : LEFTOVERS_KEEP_LEASE,
 				.exec_failure_code = EX_UNAVAILABLE,
 				.finish = release_lock,
-				.arg = h};
-	int signals;
+				.on_detach = name_supervisor,
+				.arg = h,
+				.tree = &tree};
+	int signals, rc = closes ? 0 : create_job(h, &tree);
 
+	if (rc)
+		return rc;
 	ringfence_pool_set_isolation_timeout(
 		h->session, has_isolation && !isolation_ms ? -1 : (int)isolation_ms);
 	if (!(lease->never_expires ? ringfence_check(lease) : rfl_check_now(lease)))
 		return fail(RF_EXIT_LEASE_LOST, "%s. The command was not started.",
 			    ringfence_error(lease));
 	signals = launcher_open_signals();
-	/*
-	 * As with flock(1), the command inherits the descriptors that own the lock. Its
-	 * descendants then keep the lock even if both processes of this tool are killed.
-	 */
-	if (signals < 0 || (!closes && !(pass_to_command(lease->run_fd) &&
-					 pass_to_command(lease->presence_fd))))
+	if (signals < 0)
 		return fail(RF_EXIT_AGAIN, "%s: Failed to start the command: %m.", argv[0]);
 	launcher_setenv("RINGFENCE_POOL", "%s", lease->volume);
 	launcher_setenv("RINGFENCE_LOCK", "%s", h->name);

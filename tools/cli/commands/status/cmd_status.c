@@ -18,12 +18,14 @@
 #include "daemon/lib/status/terms.h"
 #include "daemon/service/definition.h"
 #include "tools/cli/output.h"
+#include "tools/cli/lib/status/lock_processes.h"
 #include "tools/cli/lib/status/status_json.h"
 #include "tools/common/tool.h"
 #include "area_table.h"
 #include "verdict_lines.h"
 
 #define REDRAW_MS 1000
+#define PROCESSES_PER_STATE 10
 
 static bool watch, check;
 
@@ -294,6 +296,8 @@ static void print_status(const struct control_status *s)
 	area_table_print(s, json_object_object_get(doc, "areas"), area_cols,
 			 OUT_COLUMN_COUNT(area_cols));
 	print_volume_tables(s);
+	lock_processes_print(json_object_object_get(doc, "processes"), true,
+			     PROCESSES_PER_STATE);
 	print_status_notes(s);
 	json_object_put(doc);
 }
@@ -342,13 +346,17 @@ static void add_standby_reports(struct control_status *s, const struct status_se
 	}
 }
 
-/* Query the daemon, and add the standbys of each service. Return an exit code. */
+/* Query the daemon, and add the standbys and the processes of the pools. Return an exit code.
+ */
 static int collect_status(struct control_status *s)
 {
 	int rc = control_get_status(s);
 
 	for (unsigned i = 0; !rc && i < s->services; i++)
 		add_standby_reports(s, &s->service[i]);
+	for (unsigned i = 0; !rc && (tool.json || !check) && i < s->volumes; i++)
+		if (s->volume[i].is_pool)
+			lock_processes_add(s, s->volume[i].name, NULL);
 	return rc;
 }
 

@@ -36,15 +36,20 @@ static void format_cgroup_name(char *name, size_t bytes, pid_t starter)
 	snprintf(name, bytes, "ringfence-run.%d", (int)starter);
 }
 
+void job_create_cgroup(struct rf_tree *tree)
+{
+	char name[64];
+
+	format_cgroup_name(name, sizeof(name), getpid());
+	rf_tree_create(tree, name);
+}
+
 int job_start(struct job *j, char **argv, pid_t group, int exec_failure_code,
 	      void (*setup)(void *arg), void *arg)
 {
-	char name[64];
 	pid_t pid;
 
-	*j = (struct job){.has_own_group = !group, .has_children = true};
-	format_cgroup_name(name, sizeof(name), getpid());
-	rf_tree_create(&j->tree, name);
+	*j = (struct job){.tree = j->tree, .has_own_group = !group, .has_children = true};
 	/*
 	 * Have the kernel kill the user's command when its parent, the supervisor process,
 	 * dies. Normally the main process of `ringfence run` would kill the command in that
@@ -102,13 +107,16 @@ void job_signal(const struct job *j, int sig)
 	rf_tree_signal(&j->tree, getpid(), group, sig);
 }
 
-void job_kill_orphans(pid_t starter)
+void job_kill_orphans(pid_t starter, const struct rf_tree *tree)
 {
 	struct job j = {.leader_exited = true};
 	char name[64];
 
 	format_cgroup_name(name, sizeof(name), starter);
-	rf_tree_find(&j.tree, name);
+	if (tree)
+		j.tree = *tree;
+	else
+		rf_tree_find(&j.tree, name);
 	for (job_reap(&j); !j.all_exited; job_reap(&j)) {
 		job_signal(&j, SIGKILL);
 		poll(NULL, 0, KILL_RETRY_MS);

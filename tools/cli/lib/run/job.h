@@ -32,11 +32,13 @@ struct job {
  * Returns 0 or -errno.
  */
 int job_become_subreaper(void);
+/* Creates a cgroup for a job of this process, if the host allows it. */
+void job_create_cgroup(struct rf_tree *tree);
 /*
- * Starts a command as a job, in the process group `group` or in a new group if that is 0. The
- * child calls `setup` before exec, to prepare its environment, signals and file descriptors.
- * Returns 0, or -errno if fork fails. A command that cannot be executed exits with
- * `exec_failure_code`, or with 126 or 127 if that is 0.
+ * Starts a command as a job in the cgroup j->tree, and in the process group `group` or in a new
+ * group if that is 0. The child calls `setup` before exec, to prepare its environment, signals
+ * and file descriptors. Returns 0, or -errno if fork fails. A command that cannot be executed
+ * exits with `exec_failure_code`, or with 126 or 127 if that is 0.
  */
 int job_start(struct job *j, char **argv, pid_t group, int exec_failure_code,
 	      void (*setup)(void *arg), void *arg);
@@ -49,9 +51,10 @@ void job_signal(const struct job *j, int sig);
 /*
  * Kills the remaining processes of a command whose parent, the process `starter`, has died, and
  * waits until they have all exited. The caller must have called job_become_subreaper() before
- * it forked `starter`, so that it inherits the orphaned processes.
+ * it forked `starter`, so that it inherits the orphaned processes. `tree` is the job's
+ * cgroup, or NULL if `starter` has called job_create_cgroup().
  */
-void job_kill_orphans(pid_t starter);
+void job_kill_orphans(pid_t starter, const struct rf_tree *tree);
 int job_exit_code(const struct job *j);
 
 #endif

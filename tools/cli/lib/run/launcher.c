@@ -171,7 +171,7 @@ int launcher_run(struct launch *l, int signals)
 		exit_by_interrupt();
 	if (rc >= 0)
 		return rc;
-	job_kill_orphans(pid);
+	job_kill_orphans(pid, l->tree);
 	return fail(128 + WTERMSIG(status),
 		    "%s: The `ringfence %s` process that monitors the lease was killed by "
 		    "signal %d, so the program that it had started was killed as well.",

@@ -79,6 +79,13 @@ static void prepare_command(void *supervisor)
 	const struct supervisor *s = supervisor;
 	char number[16];
 
+	if (s->launch->tree && *s->job.tree.cgroup && rf_tree_is_empty(&s->job.tree)) {
+		report_to_parent(s, SUPERVISOR_WARNING,
+				 "%s: Failed to start the command in its control group. Run "
+				 "`ringfence lock` in a control group of the type domain.",
+				 s->launch->argv[0]);
+		_exit(RF_EXIT_AGAIN);
+	}
 	/* systemd starts a service with SIGPIPE ignored. flock(1) changes no disposition. */
 	if (s->launch->leftovers == LEFTOVERS_STOP)
 		signal(SIGPIPE, SIG_DFL);
@@ -109,6 +116,10 @@ static int start_command(struct supervisor *s)
 	s->timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC);
 	if (s->children < 0 || s->timer < 0 || pipe2(s->lost_pipe, O_CLOEXEC))
 		return -errno;
+	if (l->tree)
+		s->job.tree = *l->tree;
+	else if (!rc)
+		job_create_cgroup(&s->job.tree);
 	if (!rc)
 		rc = job_start(&s->job, l->argv, l->group, l->exec_failure_code,
 			       prepare_command, s);
@@ -246,8 +257,11 @@ static uint64_t handle_leftovers(struct supervisor *s)
 	if (!s->job.has_children && s->launch->leftovers != LEFTOVERS_STOP)
 		return now_ns + KILL_RETRY_NS;
 	if (s->launch->leftovers != LEFTOVERS_STOP) {
-		if (s->parent >= 0)
-			detach_from_parent(s);
+		if (s->parent < 0)
+			return NEVER;
+		if (s->launch->on_detach)
+			s->launch->on_detach(s->launch->arg);
+		detach_from_parent(s);
 		return NEVER;
 	}
 	if (s->leftovers_ns == NEVER)
@@ -349,14 +363,5 @@ int supervisor_run(const struct launch *l, int parent)
 		check_command_lease(&s);
 	}
 	release_lease(&s);
-	if (!s.job.all_exited) {
-		/* This process stays only to remove the cgroup of the remaining processes. */
-		ringfence_close(s.lease);
-		close(s.lost_pipe[1]);
-		detach_from_parent(&s);
-		while (wait(NULL) > 0)
-			;
-		job_reap(&s.job);
-	}
 	return get_exit_code(&s);
 }

@@ -12,6 +12,7 @@
 #include <signal.h>
 #include <stdint.h>
 
+#include "daemon/lib/sys/process_tree.h"
 #include "ringfence/ringfence.h"
 
 /* Selects what happens to the processes that remain after the command itself has exited. */
@@ -34,7 +35,11 @@ struct launch {
 	 * returns NULL or an error message.
 	 */
 	const char *(*finish)(void *arg, bool was_killed);
+	/* This optional function runs in the supervisor if the tool exits before it. */
+	void (*on_detach)(void *arg);
 	void *arg;
+	/* Holds the cgroup that the command must run in, or is NULL to try to create one. */
+	const struct rf_tree *tree;
 	/* launcher_run() sets the command's process group (see job_start()) and signal mask. */
 	pid_t group;
 	sigset_t signal_mask;

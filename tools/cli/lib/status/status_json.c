@@ -17,6 +17,7 @@
 #define ROW_DAEMON void
 #define ROW_VOLUMES void
 #define ROW_STANDBYS struct standby_report
+#define ROW_PROCESSES struct lock_process
 #define ROW_EVENT struct rf_ctl_event
 
 /* Selects the data, such as one volume or one event, of one object of the JSON output. */
@@ -50,6 +51,10 @@ static void add_list_elements(struct json_object *array, enum rf_status_object l
 
 	for (unsigned i = 0; list == RF_STATUS_STANDBYS && i < s->standbys; i++) {
 		element.row = &s->standby[i];
+		add_table_keys(out_row(array), &element);
+	}
+	for (unsigned i = 0; list == RF_STATUS_PROCESSES && i < s->lock_processes; i++) {
+		element.row = &s->lock_process[i];
 		add_table_keys(out_row(array), &element);
 	}
 	/* The elements of a nested list follow their parent, up to the next object of its kind.
@@ -159,6 +164,11 @@ void json_node(struct json_object *o, const struct control_status *s,
 {
 	add_table_keys(o, &(struct object_source){
 				  .object = RF_STATUS_NODES, .sent = n->object, .status = s});
+}
+
+void json_lock_processes(struct json_object *array, const struct control_status *s)
+{
+	add_list_elements(array, RF_STATUS_PROCESSES, &(struct object_source){.status = s});
 }
 
 void json_event(struct json_object *o, const struct rf_ctl_event *e)

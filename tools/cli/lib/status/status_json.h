@@ -31,6 +31,7 @@ void print_key_notes(const struct control_status *s);
 void format_key_sender(char text[KEY_SENDER_BYTES], const struct status_key *k);
 /* Return the JSON document of `ringfence status`. out_print() frees it. */
 struct json_object *json_status(const struct control_status *s);
+void json_lock_processes(struct json_object *array, const struct control_status *s);
 void json_event(struct json_object *o, const struct rf_ctl_event *e);
 
 #endif

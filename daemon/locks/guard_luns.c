@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Drops and writes back the page cache of a pool's LUNs for one session (rule LOCK_WRITEBACK).
+ *
+ * Linux reports a write error to each descriptor that was open at the time, but to a later one
+ * only if no process has received the error yet (errseq_sample() in lib/errseq.c). The guard
+ * therefore keeps each LUN and each partition open. An open LV could not be deactivated, so the
+ * guards of a pool share the errors that they receive from the other devices.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "daemon/lib/cache/lun_cache.h"
+#include "daemon/lib/cache/page_cache.h"
+#include "daemon/lib/sys/sysfs.h"
+#include "guard.h"
+#include "ringfence/error.h"
+
+static bool report_lun_error(char text[RF_CTL_TEXT_BYTES], const char *path, int rc)
+{
+	if (rc && !*text)
+		snprintf(text, RF_CTL_TEXT_BYTES, "%.110s: Failed to flush the page cache: %s.",
+			 path, rf_error_text(-rc));
+	return !rc;
+}
+
+static int add_watch(struct rf_guard_luns *g, int fd, const char *path)
+{
+	struct rf_guard_watch *w;
+	struct stat st;
+
+	if (fstat(fd, &st))
+		return -errno;
+	for (w = g->watch; w < g->watch + g->watches; w++)
+		if (w->filesystem == st.st_dev && w->inode == st.st_ino &&
+		    w->device == st.st_rdev) {
+			w->is_current = true;
+			return 0;
+		}
+	w = reallocarray(g->watch, g->watches + 1, sizeof(*w));
+	if (!w)
+		return -ENOMEM;
+	g->watch = w;
+	w += g->watches;
+	*w = (struct rf_guard_watch){.fd = fcntl(fd, F_DUPFD_CLOEXEC, 0),
+				     .filesystem = st.st_dev,
+				     .device = st.st_rdev,
+				     .inode = st.st_ino,
+				     .is_current = true};
+	if (w->fd < 0)
+		return -errno;
+	snprintf(w->path, sizeof(w->path), "%s", path);
+	g->watches++;
+	return 0;
+}
+
+/* The partitions of a multipath device are maps with this prefix (kpartx/devmapper.c). */
+static int watch_partition(int fd, const char *path, const char *name, void *luns)
+{
+	char text[160];
+	const bool is_partition =
+		rf_sysfs_read_line(text, sizeof(text), "/sys/class/block/%s/partition", name) ||
+		(rf_sysfs_read_line(text, sizeof(text), "/sys/class/block/%s/dm/uuid", name) &&
+		 !strncmp(text, "part", 4));
+
+	return is_partition ? add_watch(luns, fd, path) : 0;
+}
+
+/* Opens a LUN. If its name has disappeared under the lock, the watched device is used. */
+static int open_lun(const struct rf_guard_luns *g, const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+	for (size_t i = 0; fd < 0 && errno == ENOENT && i < g->watches; i++)
+		if (!strcmp(g->watch[i].path, path))
+			fd = fcntl(g->watch[i].fd, F_DUPFD_CLOEXEC, 0);
+	return fd < 0 ? -errno : fd;
+}
+
+static void log_write_error(void *luns)
+{
+	(void)!write(((struct rf_guard_luns *)luns)->error_log, "", 1);
+}
+
+/* A LUN that has hung since before the grant cannot have writes of the session. */
+static int settle_lun(struct rf_guard_luns *g, const struct rf_guard_request *q, uint32_t index,
+		      const char *path)
+{
+	const uint64_t mark = g->stall_mark[index];
+
+	if (mark && !q->inflight_ms && mark == rf_lun_get_stall_mark(path))
+		return 0;
+	return rf_lun_settle(
+		path, (struct rf_lun_release){.is_buffered = q->flags & RF_GUARD_BUFFERED,
+					      .inflight_ms = q->inflight_ms,
+					      .on_write_error = log_write_error,
+					      .arg = g});
+}
+
+/*
+ * Performs one step on one LUN. Returns 0 or -errno. A missing LUN is an error if the session
+ * uses the page cache. Otherwise only the in-flight time limits the writes to that LUN.
+ */
+static int serve_lun(struct rf_guard_luns *g, const struct rf_guard_request *q, uint32_t index,
+		     uint32_t step)
+{
+	const int fd = open_lun(g, q->device[index]);
+	char path[32];
+	int rc;
+
+	if ((fd == -ENOENT || fd == -ENXIO || fd == -ENODEV) && step == RF_GUARD_SETTLE &&
+	    !(q->flags & RF_GUARD_BUFFERED))
+		return poll(NULL, 0, (int)q->inflight_ms) ? -errno : 0;
+	if (fd < 0)
+		return fd;
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	if (step == RF_GUARD_WATCH)
+		rc = add_watch(g, fd, q->device[index])
+			     ?: rf_lun_visit(path, watch_partition, g);
+	else
+		rc = step == RF_GUARD_DROP ? rf_lun_cache_drop(path)
+					   : settle_lun(g, q, index, path);
+	close(fd);
+	return rc;
+}
+
+/* Continues after a failure, so that the other LUNs are written back in any case. */
+static bool serve_all_luns(struct rf_guard_luns *g, const struct rf_guard_request *q,
+			   uint32_t step, char text[RF_CTL_TEXT_BYTES])
+{
+	bool is_done = true;
+
+	for (uint32_t i = 0; i < q->devices; i++)
+		is_done &= report_lun_error(text, q->device[i], serve_lun(g, q, i, step));
+	return is_done;
+}
+
+/* Watches the current devices, and closes those that have left the pool. */
+static bool update_watches(struct rf_guard_luns *g, const struct rf_guard_request *q,
+			   char text[RF_CTL_TEXT_BYTES])
+{
+	if (g->logged_errors < 0)
+		g->logged_errors = lseek(g->error_log, 0, SEEK_END);
+	for (size_t i = 0; i < g->watches; i++)
+		g->watch[i].is_current = false;
+	if (!serve_all_luns(g, q, RF_GUARD_WATCH, text))
+		return false;
+	for (size_t i = g->watches; i-- > 0;)
+		if (!g->watch[i].is_current) {
+			close(g->watch[i].fd);
+			g->watch[i] = g->watch[--g->watches];
+		}
+	return true;
+}
+
+static void collect_write_errors(struct rf_guard_luns *g)
+{
+	const off_t logged = lseek(g->error_log, 0, SEEK_END);
+
+	for (const struct rf_guard_watch *w = g->watch; w < g->watch + g->watches; w++)
+		report_lun_error(g->write_error, w->path, rf_page_cache_take_error(w->fd));
+	/* A session that began without a LUN has watched nothing. */
+	if (logged != MAX(g->logged_errors, 0))
+		report_lun_error(g->write_error, "A device on the LUNs of the pool", -EIO);
+	g->logged_errors = logged;
+}
+
+static bool settle_luns(struct rf_guard_luns *g, const struct rf_guard_request *q,
+			char text[RF_CTL_TEXT_BYTES])
+{
+	serve_all_luns(g, q, RF_GUARD_SETTLE, g->write_error);
+	if (q->flags & RF_GUARD_BUFFERED) {
+		collect_write_errors(g);
+		update_watches(g, q, g->write_error);
+	}
+	strcpy(text, g->write_error);
+	return !*text;
+}
+
+bool rf_guard_luns_serve(struct rf_guard_luns *g, const struct rf_guard_request *q,
+			 char text[RF_CTL_TEXT_BYTES])
+{
+	if ((q->flags & RF_GUARD_SETTLE && !settle_luns(g, q, text)) ||
+	    (q->flags & RF_GUARD_WATCH && !update_watches(g, q, text)) ||
+	    (q->flags & RF_GUARD_DROP && !serve_all_luns(g, q, RF_GUARD_DROP, text)))
+		return false;
+	/* The marks are valid only if the session cannot have written before. */
+	for (uint32_t i = 0; !g->has_marks && q->flags & RF_GUARD_FIRST_LOCK && i < q->devices;
+	     i++)
+		g->stall_mark[i] = rf_lun_get_stall_mark(q->device[i]);
+	g->has_marks = true;
+	return true;
+}

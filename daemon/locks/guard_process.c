@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Runs the guard of a session, with and without a daemon. See guard.h. */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "daemon/lib/format/timing.h"
+#include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/file_lock.h"
+#include "daemon/lib/sys/process.h"
+#include "guard.h"
+#include "ringfence/error.h"
+
+#define ALONE_POLL_MS 100
+/* Without a daemon, an unsupervised job gets the least default of the isolation timeout. */
+#define ISOLATION_NS (30000 * RF_MS_NS)
+
+struct guard {
+	struct rf_guard_identity id;
+	struct sockaddr_un address;
+	int listen;
+	int daemon;        /* The connection to the daemon, or -1. */
+	uint64_t alone_ns; /* The time at which that connection was closed. */
+	int sessions;      /* The file RF_CTL_SESSIONS_SUFFIX, or -1. */
+	struct rf_guard_job job;
+	struct rf_guard_luns luns;
+};
+
+int rf_guard_open_directory(const char *socket)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s.guards", socket);
+	mkdir(path, 0700);
+	return open(path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+/* The real path can be too long for an address. */
+struct sockaddr_un rf_guard_get_address(int directory, uint64_t session)
+{
+	struct sockaddr_un a = {.sun_family = AF_UNIX};
+
+	snprintf(a.sun_path, sizeof(a.sun_path), "/proc/self/fd/%d/%016" PRIx64, directory,
+		 session);
+	return a;
+}
+
+/* While no daemon knows the job, the session's byte keeps the host from rejoining. */
+static void set_session_byte(const struct guard *g, short type)
+{
+	fcntl(g->sessions, F_OFD_SETLK,
+	      &(struct flock){.l_type = type,
+			      .l_start = rf_ctl_session_byte(g->id.session),
+			      .l_len = 1});
+}
+
+static void set_daemon(struct guard *g, int fd)
+{
+	const struct rf_guard_reply greeting = {.is_greeting = true, .pid = (uint32_t)getpid()};
+
+	if (g->daemon >= 0)
+		close(g->daemon);
+	g->daemon = fd;
+	g->alone_ns = rf_boot_ns();
+	if (fd < 0)
+		return;
+	set_session_byte(g, F_UNLCK);
+	rf_packet_try_send(fd, &greeting, sizeof(greeting));
+}
+
+[[noreturn]] static void exit_guard(struct guard *g)
+{
+	rf_guard_job_remove(&g->job);
+	unlink(g->address.sun_path);
+	_exit(0);
+}
+
+/* Returns the descriptor of the control group, or -1 after storing the error. */
+static int start_job(struct guard *g, const struct rf_guard_request *q, int parent,
+		     struct rf_guard_reply *r)
+{
+	const int fd = rf_guard_job_start(&g->job, parent, (pid_t)q->pid);
+
+	if (fd >= 0)
+		return fd;
+	r->error = ENOTSUP;
+	snprintf(r->text, sizeof(r->text),
+		 "Failed to create a control group for the command: %s. Mount cgroup2 "
+		 "writable for this program or for ringfenced.",
+		 rf_error_text(-fd));
+	return -1;
+}
+
+/* A client that unlocks or confirms the stop has seen the empty group itself. */
+static void check_job(struct guard *g, const struct rf_guard_request *q,
+		      struct rf_guard_reply *r)
+{
+	const int rc = rf_guard_job_is_running(&g->job);
+
+	if (!rc || (rc < 0 && !(q->flags & RF_GUARD_UNSUPERVISED)))
+		return;
+	r->error = EBUSY;
+	if (rc < 0) {
+		snprintf(r->text, sizeof(r->text),
+			 "Failed to find the control group of a command: %.30s. If it has "
+			 "ended, "
+			 "delete %.64s.guards/%016" PRIx64 ".job.",
+			 rf_error_text(-rc), g->id.socket, g->id.session);
+		return;
+	}
+	r->pid = (uint32_t)rf_tree_signal_members(&g->job.tree, 0);
+	if (q->flags & RF_GUARD_UNSUPERVISED && q->flags & (RF_GUARD_STOPPING | RF_GUARD_LOST))
+		rf_guard_job_stop(&g->job, q->flags & RF_GUARD_LOST);
+}
+
+static void serve_daemon(struct guard *g)
+{
+	static struct rf_guard_request q;
+	struct rf_guard_reply r = {0};
+	int parent, group = -1;
+	const ssize_t bytes = rf_packet_try_receive(g->daemon, &q, sizeof(q), &parent, 1);
+
+	/* ECONNRESET precedes the packets that the daemon has sent before it closed. */
+	if (bytes < 0 && (errno == EAGAIN || errno == ECONNRESET))
+		return;
+	if (bytes <= 0) {
+		set_daemon(g, -1);
+		return;
+	}
+	if (q.flags & RF_GUARD_EXIT)
+		exit_guard(g);
+	if (q.flags & RF_GUARD_START_JOB)
+		group = start_job(g, &q, parent, &r);
+	if (q.flags & RF_GUARD_CHECK_JOB)
+		check_job(g, &q, &r);
+	if (q.flags & RF_GUARD_ERROR_SEEN)
+		*g->luns.write_error = 0;
+	if (!r.error && !rf_guard_luns_serve(&g->luns, &q, r.text))
+		r.error = EREMOTEIO;
+	rf_packet_send(g->daemon, &r, sizeof(r), &group, group >= 0);
+	if (parent >= 0)
+		close(parent);
+	if (group >= 0)
+		close(group);
+}
+
+/*
+ * Nothing else would notify an unsupervised job of a loss. Without reservations, the host lease
+ * can end together with the daemon, so the job is killed at once.
+ */
+static void run_without_daemon(struct guard *g)
+{
+	const uint64_t alone_ns = rf_boot_ns() - g->alone_ns;
+	const bool is_running = rf_guard_job_is_running(&g->job) > 0;
+
+	set_session_byte(g, is_running ? F_RDLCK : F_UNLCK);
+	if (rf_guard_job_is_supervised(&g->job))
+		return;
+	if (is_running && (!g->id.has_byte || alone_ns >= ISOLATION_NS))
+		rf_guard_job_stop(&g->job, true);
+	if (is_running)
+		return;
+	if (access(g->address.sun_path, F_OK) ||
+	    (g->id.has_byte
+		     ? !rf_file_byte_is_locked(g->sessions, rf_ctl_session_byte(g->id.session))
+		     : alone_ns >= g->id.lease_ms * RF_MS_NS))
+		exit_guard(g);
+}
+
+/* Returns false on failure. The daemon then sees the closed connection, and tries again. */
+static bool open_guard_files(struct guard *g)
+{
+	const int directory = rf_guard_open_directory(g->id.socket);
+	char path[PATH_MAX];
+
+	g->job = (struct rf_guard_job){
+		.directory = directory, .session = g->id.session, .fd = -1};
+	snprintf(path, sizeof(path), "%s.errors", g->id.pool);
+	g->luns.error_log =
+		openat(directory, path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
+	g->luns.logged_errors = -1;
+	snprintf(path, sizeof(path), "%s" RF_CTL_SESSIONS_SUFFIX, g->id.socket);
+	g->sessions = g->id.has_byte ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+	g->address = rf_guard_get_address(directory, g->id.session);
+	g->listen = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	unlink(g->address.sun_path);
+	return g->luns.error_log >= 0 && (g->sessions >= 0 || !g->id.has_byte) &&
+	       !bind(g->listen, (struct sockaddr *)&g->address, sizeof(g->address)) &&
+	       !listen(g->listen, SOMAXCONN);
+}
+
+/* The guard can outlive the daemon, so it must not keep the daemon's log open. */
+static void close_standard_streams(void)
+{
+	const int null = open("/dev/null", O_RDWR);
+
+	for (int fd = 0; fd <= STDERR_FILENO; fd++)
+		dup2(null, fd);
+	close(null);
+}
+
+[[noreturn]] static void run_guard(const struct rf_guard_identity *id, int connection)
+{
+	struct guard g = {.id = *id, .daemon = -1};
+
+	if (!open_guard_files(&g))
+		_exit(1);
+	set_daemon(&g, connection);
+	for (;;) {
+		struct pollfd fds[] = {{.fd = g.daemon, .events = POLLIN},
+				       {.fd = g.listen, .events = POLLIN}};
+
+		poll(fds, 2, g.daemon < 0 ? ALONE_POLL_MS : -1);
+		if (fds[0].revents)
+			serve_daemon(&g);
+		else if (fds[1].revents)
+			/* cppcheck-suppress nullPointer ; accept(2) allows a NULL address. */
+			set_daemon(&g, accept4(g.listen, NULL, NULL, SOCK_CLOEXEC));
+		if (g.daemon < 0)
+			run_without_daemon(&g);
+	}
+}
+
+void rf_guard_serve_forks(void *unused, int socket)
+{
+	struct rf_guard_identity id;
+	int fd;
+
+	(void)unused;
+	signal(SIGCHLD, SIG_IGN);
+	close_standard_streams();
+	while (poll(&(struct pollfd){.fd = socket, .events = POLLIN}, 1, -1) > 0 &&
+	       rf_packet_try_receive(socket, &id, sizeof(id), &fd, 1) == sizeof(id)) {
+		if (!rf_fork(&(struct rf_child){.name = RF_GUARD_NAME,
+						.fds = RF_STREAMS_AND(fd),
+						.closes_other_fds = true}))
+			run_guard(&id, RF_CHILD_FD);
+		close(fd);
+	}
+}

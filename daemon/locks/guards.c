@@ -1,0 +1,427 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Sends the work of each session to its guard (guard.h), and acts on the replies. A guard has
+ * one request at a time. A request that is not complete is repeated, also to a new guard, so no
+ * failure of a guard can release a lock.
+ */
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <unistd.h>
+
+#include "daemon/lib/format/timing.h"
+#include "daemon/lib/log/log.h"
+#include "ringfence/error.h"
+#include "ringfence/rule.h"
+#include "service.h"
+
+#define RETRY_NS (100 * RF_MS_NS)
+/* The helper that forks the guards is replaced if a guard has not started after this time. */
+#define START_NS (5000 * RF_MS_NS)
+
+static_assert(RF_GUARD_PATH_BYTES >= RF_CONFIG_PATH_BYTES, "a request holds each path");
+
+static struct rf_lock_session *get_guard_session(const struct rf_locks *l,
+						 const struct rf_guard *g)
+{
+	return &l->arbiter.owners->session[g - l->guards.guard];
+}
+
+static const struct rf_config_volume *get_pool_config(const struct rf_locks *l)
+{
+	return &l->area->daemon->config.volume[l->lease];
+}
+
+static void schedule_guard_check(struct rf_locks *l)
+{
+	if (!l->guards.timer.at_ns)
+		rf_loop_set_timer(l->area->daemon->loop, &l->guards.timer,
+				  rf_loop_clock_ns() + RETRY_NS);
+}
+
+static void retry_later(struct rf_locks *l, struct rf_guard *g)
+{
+	g->retry_ns = rf_loop_clock_ns() + RETRY_NS;
+	schedule_guard_check(l);
+}
+
+/* Publishes the start of the oldest unfinished work, from which the status derives a fault. */
+static void set_guard_busy(struct rf_locks *l, struct rf_guard *g, bool is_busy)
+{
+	uint64_t oldest_ns = 0;
+
+	if (is_busy == !!g->busy_ns)
+		return;
+	g->busy_ns = is_busy ? rf_loop_clock_ns() : 0;
+	for (g = l->guards.guard; g < l->guards.guard + RF_CONTROL_SLOTS; g++)
+		if (g->busy_ns && (!oldest_ns || g->busy_ns < oldest_ns))
+			oldest_ns = g->busy_ns;
+	l->area->writeback_since_ns = oldest_ns;
+}
+
+/* Logs only the first of a series of failures. */
+static void log_guard_failure(const struct rf_locks *l, struct rf_guard *g, const char *text)
+{
+	if (!g->has_logged)
+		rf_log(RF_LOG_ERR,
+		       "pool %s: %s The locks of process %u do not change until that succeeds.",
+		       l->name, text, get_guard_session(l, g)->pid);
+	g->has_logged = true;
+}
+
+/* Completes the JOB request of a client. `fd` is the control group, or -1. */
+static void finish_job_request(struct rf_locks *l, uint32_t client, int error, int fd,
+			       const char *text)
+{
+	struct rf_ctl_result row = {.h.kind = RF_CTL_ROW_RESULT, .error = (uint32_t)error};
+	struct rf_control *c = l->area->daemon->control;
+
+	if (fd >= 0)
+		rf_control_send_fd(c, client, &row, sizeof(row), fd);
+	else
+		rf_control_send_row(c, client, &row, sizeof(row));
+	rf_control_finish_request(c, client, error ? RF_EXIT_AGAIN : RF_EXIT_YES, "%s", text);
+}
+
+static void disconnect_guard(struct rf_locks *l, struct rf_guard *g)
+{
+	if (g->fd < 0)
+		return;
+	epoll_ctl(l->guards.epoll, EPOLL_CTL_DEL, g->fd, NULL);
+	close(g->fd);
+	if (g->client && g->work & RF_GUARD_START_JOB)
+		finish_job_request(l, g->client - 1, EBUSY, -1,
+				   "The process " RF_GUARD_NAME " has exited. Try again.");
+	g->fd = -1;
+	g->pid = g->work = g->client = 0;
+	g->started_ns = 0;
+	if (!g->is_closing)
+		set_guard_busy(l, g, false);
+}
+
+static void finish_lock_work(struct rf_locks *l, struct rf_guard *g, uint32_t client,
+			     const struct rf_guard_reply *r)
+{
+	struct rf_ctl_result row = {.h.kind = RF_CTL_ROW_RESULT, .error = EREMOTEIO};
+	struct rf_control *c = l->area->daemon->control;
+
+	if (r->error == EBUSY)
+		return;
+	rf_arbiter_on_synced(&l->arbiter, client, r->error);
+	if (!r->error)
+		return;
+	log_guard_failure(l, g, r->text);
+	l->counters.failures += !(g->work & RF_GUARD_SETTLE);
+	g->is_error_seen = g->work & RF_GUARD_SETTLE;
+	rf_control_send_row(c, client, &row, sizeof(row));
+	rf_control_finish_request(c, client, RF_EXIT_IO, "%s Check the device and its paths.%s",
+				  r->text,
+				  g->is_error_seen ? " Buffered writes may be lost." : "");
+}
+
+/* The kernel discards a page whose write has failed, so the next attempt can succeed. */
+static void finish_closing_work(struct rf_locks *l, struct rf_guard *g,
+				const struct rf_guard_reply *r)
+{
+	if (*r->text)
+		log_guard_failure(l, g, r->text);
+	g->is_error_seen = r->error == EREMOTEIO;
+	g->closing_done |= r->error ? 0 : g->work;
+	if (!r->error)
+		rf_control_wake(l->area->daemon->control);
+}
+
+static void on_guard_reply(struct rf_locks *l, struct rf_guard *g,
+			   const struct rf_guard_reply *r, int fd)
+{
+	if (r->is_greeting) {
+		g->pid = r->pid;
+		g->started_ns = 0;
+		return;
+	}
+	if (g->work & RF_GUARD_CHECK_JOB)
+		g->job_pid = r->pid;
+	if (g->client && g->work & RF_GUARD_START_JOB)
+		finish_job_request(l, g->client - 1, (int)r->error, fd, r->text);
+	else if (g->client)
+		finish_lock_work(l, g, g->client - 1, r);
+	else if (g->is_closing)
+		finish_closing_work(l, g, r);
+	g->has_logged &= r->error != 0;
+	if (r->error == EBUSY || (r->error && g->is_closing))
+		retry_later(l, g);
+	set_guard_busy(l, g, g->is_closing && r->error && r->error != EBUSY);
+	g->work = g->client = 0;
+	rf_locks_wake(l);
+}
+
+static void read_guard_replies(struct rf_locks *l, struct rf_guard *g)
+{
+	struct rf_guard_reply r;
+	ssize_t bytes;
+	int fd;
+
+	while ((bytes = rf_packet_try_receive(g->fd, &r, sizeof(r), &fd, 1)) == sizeof(r)) {
+		on_guard_reply(l, g, &r, fd);
+		if (fd >= 0)
+			close(fd);
+	}
+	if (bytes < 0 && errno == EAGAIN)
+		return;
+	log_guard_failure(l, g,
+			  "The process " RF_GUARD_NAME " has exited, and must be replaced.");
+	disconnect_guard(l, g);
+	retry_later(l, g);
+}
+
+static void on_guards_readable(struct rf_op *op, int res, bool more)
+{
+	struct rf_locks *l = op->owner;
+	struct epoll_event e[32];
+	const int n = epoll_wait(l->guards.epoll, e, 32, 0);
+
+	(void)res;
+	(void)more;
+	for (int i = 0; i < n; i++)
+		read_guard_replies(l, &l->guards.guard[e[i].data.u32]);
+	rf_loop_poll(l->area->daemon->loop, op, l->guards.epoll);
+}
+
+/* Returns 0 or -errno. */
+static int connect_guard(struct rf_locks *l, struct rf_guard *g)
+{
+	const struct rf_lock_session *s = get_guard_session(l, g);
+	struct rf_guard_identity id = {.session = s->id,
+				       .lease_ms = l->area->area.super.timing.lease_ms,
+				       .has_byte = s->has_byte};
+	struct epoll_event e = {.events = EPOLLIN, .data.u32 = (uint32_t)(g - l->guards.guard)};
+	bool is_new;
+	int fd;
+
+	if (l->guards.epoll < 0) {
+		l->guards.epoll = epoll_create1(EPOLL_CLOEXEC);
+		if (l->guards.epoll < 0)
+			return -errno;
+		rf_loop_poll(l->area->daemon->loop, &l->guards.op, l->guards.epoll);
+	}
+	snprintf(id.pool, sizeof(id.pool), "%s", l->name);
+	snprintf(id.socket, sizeof(id.socket), "%s", l->area->daemon->socket);
+	fd = rf_guard_connect(&l->guards.forker, &id, &is_new);
+	if (fd < 0)
+		return fd;
+	if (epoll_ctl(l->guards.epoll, EPOLL_CTL_ADD, fd, &e)) {
+		close(fd);
+		return -ENOMEM;
+	}
+	g->fd = fd;
+	g->started_ns = is_new ? rf_loop_clock_ns() : 0;
+	if (is_new && s->flags & RF_SESSION_BUFFERED && get_pool_config(l)->devices &&
+	    !g->was_replaced)
+		rf_log(RF_LOG_WARNING,
+		       "pool %s: Process %u gets a new " RF_GUARD_NAME " process. Its release "
+		       "cannot report an earlier write error that another program has "
+		       "received. Check the kernel log for lost writes.",
+		       l->name, s->pid);
+	g->was_replaced |= is_new && s->flags & RF_SESSION_BUFFERED;
+	schedule_guard_check(l);
+	return 0;
+}
+
+/* Sends a request with the LUNs that the pool has now. Returns 0 or -errno. */
+static int send_guard_request(const struct rf_locks *l, const struct rf_guard *g, uint32_t work,
+			      bool was_killed, int fd)
+{
+	static struct rf_guard_request q;
+	const struct rf_config_volume *v = get_pool_config(l);
+	const struct rf_lock_session *s = get_guard_session(l, g);
+
+	q.flags = work | (s->flags & RF_SESSION_BUFFERED ? RF_GUARD_BUFFERED : 0) |
+		  (g->is_error_seen ? RF_GUARD_ERROR_SEEN : 0);
+	q.pid = s->pid;
+	q.inflight_ms = was_killed ? l->area->area.super.timing.inflight_ms : 0;
+	q.devices = v->devices;
+	for (uint32_t i = 0; i < v->devices; i++)
+		strcpy(q.device[i], rf_config_device(&l->area->daemon->config, v, i));
+	return rf_packet_send(g->fd, &q,
+			      offsetof(typeof(q), device) + q.devices * sizeof(*q.device), &fd,
+			      fd >= 0);
+}
+
+/* Returns false if the guard cannot take a request now. */
+static bool start_guard_work(struct rf_locks *l, struct rf_guard *g, uint32_t work,
+			     bool was_killed, int fd)
+{
+	char text[RF_CTL_TEXT_BYTES];
+	int rc;
+
+	if (g->work || rf_loop_clock_ns() < g->retry_ns)
+		return false;
+	rc = (g->fd < 0 ? connect_guard(l, g) : 0)
+		     ?: send_guard_request(l, g, work, was_killed, fd);
+	if (!rc) {
+		g->work = work;
+		g->is_error_seen = false;
+		set_guard_busy(l, g, true);
+		return true;
+	}
+	snprintf(text, sizeof(text), "Failed to start the process " RF_GUARD_NAME ": %s.",
+		 rf_error_text(-rc));
+	log_guard_failure(l, g, text);
+	disconnect_guard(l, g);
+	retry_later(l, g);
+	return false;
+}
+
+void rf_guards_check(struct rf_locks *l)
+{
+	for (struct rf_guard *g = l->guards.guard; g < l->guards.guard + RF_CONTROL_SLOTS;
+	     g++) {
+		const struct rf_lock_session *s = get_guard_session(l, g);
+
+		if (s->id && s->flags && g->fd < 0 && !g->is_closing)
+			start_guard_work(l, g,
+					 s->flags & RF_SESSION_BUFFERED ? RF_GUARD_WATCH
+									: RF_GUARD_CHECK_JOB,
+					 false, -1);
+		if (g->started_ns && rf_loop_clock_ns() - g->started_ns >= START_NS &&
+		    l->guards.forker.pid > 0) {
+			kill(l->guards.forker.pid, SIGKILL);
+			g->started_ns = 0;
+		}
+		if (g->started_ns || rf_loop_clock_ns() < g->retry_ns)
+			schedule_guard_check(l);
+	}
+}
+
+static void on_guard_timer(struct rf_timer *timer, uint64_t now_ns)
+{
+	(void)now_ns;
+	rf_guards_check(timer->owner);
+}
+
+void rf_guards_init(struct rf_locks *l)
+{
+	l->guards.epoll = -1;
+	l->guards.op = (struct rf_op){.done = on_guards_readable, .owner = l};
+	l->guards.timer = (struct rf_timer){.fire = on_guard_timer, .owner = l};
+	for (uint32_t i = 0; i < RF_CONTROL_SLOTS; i++)
+		l->guards.guard[i].fd = -1;
+}
+
+static struct rf_guard *find_guard(struct rf_locks *l, uint64_t session)
+{
+	const struct rf_lock_session *s = rf_owners_find_session(l->arbiter.owners, session);
+
+	return s ? &l->guards.guard[s - l->arbiter.owners->session] : NULL;
+}
+
+bool rf_guards_sync(void *locks, uint32_t client, unsigned sync)
+{
+	struct rf_locks *l = locks;
+	const struct rf_lock_waiter *w = &l->arbiter.waiter[client];
+	struct rf_guard *g = find_guard(l, w->lock.session);
+	struct rf_lock_session *s = g ? get_guard_session(l, g) : NULL;
+	uint32_t work = 0;
+
+	if (!s || g->is_closing)
+		return !s;
+	if (sync & RF_SYNC_SETTLE && s->flags & RF_SESSION_JOB)
+		work |= RF_GUARD_CHECK_JOB;
+	if (sync & RF_SYNC_SETTLE && (s->flags || w->flags & RF_CTL_KILLED) &&
+	    get_pool_config(l)->devices)
+		work |= RF_GUARD_SETTLE;
+	if (sync & RF_SYNC_PREPARE && get_pool_config(l)->devices)
+		work |= RF_GUARD_WATCH | RF_GUARD_DROP;
+	if (!RF_RULE(LOCK_WRITEBACK, true))
+		work &= RF_GUARD_CHECK_JOB;
+	if (work & RF_GUARD_DROP && !s->flags &&
+	    !rf_owners_has_locks(l->arbiter.owners, (uint32_t)(g - l->guards.guard), true))
+		work |= RF_GUARD_FIRST_LOCK;
+	if (work && !start_guard_work(l, g, work, w->flags & RF_CTL_KILLED, -1))
+		return false;
+	if (work)
+		g->client = client + 1;
+	/* The pool can get its first LUN while the lock is held. */
+	if (sync & RF_SYNC_PREPARE)
+		s->flags |= RF_SESSION_BUFFERED;
+	return !work;
+}
+
+void rf_guards_serve_job(struct rf_locks *l, uint32_t client, const struct rf_ctl_request *q)
+{
+	struct rf_guard *g = find_guard(l, q->epoch);
+	struct rf_lock_session *s = g ? get_guard_session(l, g) : NULL;
+	const int fd = rf_control_take_fd(l->area->daemon->control);
+
+	if (s)
+		s->pid = rf_control_get_pid(l->area->daemon->control, client);
+	if (!s) {
+		finish_job_request(l, client, ESTALE, -1, "The session has lost its locks.");
+	} else if (q->node == RF_CTL_JOB_RENAME) {
+		finish_job_request(l, client, 0, -1, "");
+	} else if (start_guard_work(l, g, RF_GUARD_START_JOB | RF_GUARD_FIRST_LOCK, false,
+				    fd)) {
+		s->flags |= RF_SESSION_JOB;
+		g->client = client + 1;
+	} else {
+		finish_job_request(l, client, EBUSY, -1,
+				   "The process " RF_GUARD_NAME
+				   " is not available. Try again.");
+	}
+	if (fd >= 0)
+		close(fd);
+}
+
+void rf_guards_drop_client(struct rf_locks *l, uint32_t client)
+{
+	for (struct rf_guard *g = l->guards.guard; g < l->guards.guard + RF_CONTROL_SLOTS; g++)
+		if (g->client == client + 1)
+			g->client = 0;
+}
+
+static uint32_t get_job_flags(const struct rf_locks *l, uint32_t slot)
+{
+	const struct daemon *d = l->area->daemon;
+
+	return (rf_control_has_begun(d->control, slot) ? RF_GUARD_UNSUPERVISED : 0) |
+	       (rf_locks_get_lease(l, d->config.node).stop_cause ? RF_GUARD_STOPPING : 0) |
+	       (rf_locks_get_epoch(l) ? 0 : RF_GUARD_LOST);
+}
+
+bool rf_guards_may_close(struct rf_locks *l, uint32_t slot)
+{
+	const struct rf_lock_owners *t = l->arbiter.owners;
+	const uint16_t flags = t->session[slot].flags;
+	struct rf_guard *g = &l->guards.guard[slot];
+	uint32_t work;
+
+	if (RF_RULE(LOCK_JOB, flags & RF_SESSION_JOB) &&
+	    !(g->closing_done & RF_GUARD_CHECK_JOB))
+		work = RF_GUARD_CHECK_JOB | get_job_flags(l, slot);
+	/* When the lease ends, the fencer waits for the writes. An orphan stays held. */
+	else if (!(g->closing_done & RF_GUARD_SETTLE) && get_pool_config(l)->devices &&
+		 rf_locks_get_epoch(l) &&
+		 rf_owners_has_locks(t, slot, flags & RF_SESSION_BUFFERED))
+		work = RF_GUARD_SETTLE;
+	else
+		return true;
+	/* The reply to an earlier request would not cover the program's last writes. */
+	g->is_closing |= start_guard_work(l, g, work, true, -1);
+	return false;
+}
+
+void rf_guards_close(struct rf_locks *l, uint32_t slot)
+{
+	struct rf_guard *g = &l->guards.guard[slot];
+	struct rf_lock_session *s = get_guard_session(l, g);
+	const bool has_job = s->flags & RF_SESSION_JOB;
+
+	s->flags = 0;
+	if (g->fd >= 0 || (has_job && !connect_guard(l, g)))
+		send_guard_request(l, g, RF_GUARD_EXIT, false, -1);
+	disconnect_guard(l, g);
+	set_guard_busy(l, g, false);
+	*g = (struct rf_guard){.fd = -1};
+}
