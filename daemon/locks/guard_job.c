@@ -110,6 +110,7 @@ int rf_guard_job_start(struct rf_guard_job *j, int parent, pid_t pid)
 	if (rc)
 		return rc;
 	fd = openat(j->fd, ".", DIRECTORY_FLAGS);
+	/* cppcheck-suppress resourceLeak ; the caller receives the descriptor. */
 	return fd < 0 ? -errno : fd;
 }
 

@@ -81,7 +81,8 @@ expect_output "${lun[1]}: Failed to flush the page cache"
 say "A failed writeback is reported even if another program has received the error."
 expect_exit 74 tool 1 lock pool0 data -c "${put[*]} ${lun[1]} lost; ! sync ${lun[1]}"
 say "That also holds after a restart of the daemon, and for a partition."
-client_expect a "set data $EXCLUSIVE $BUFFERED"
+# After a failed unlock, the daemon releases the lock only when its own writeback has succeeded.
+client_expect a "set data $EXCLUSIVE $((BUFFERED | AWAIT))"
 "${put[@]}" "${lun[1]}" lost
 expect_exit 1 sync "${lun[1]}"
 restart_daemon USR2 1

@@ -73,9 +73,10 @@ add_unconfigured_host() {
 		cp -a /dev/{null,zero,random,urandom} "$1/dev"
 		mount -n --bind "$1/dev" /dev
 		mount -n --bind "$1/etc" /etc
+		mount -n -t cgroup2 -o "$3" cgroup2 /sys/fs/cgroup
 		mkdir -p /run/systemd/system /dev/disk/by-id /dev/mapper
 		echo $$ >"$1/pid"
-		exec sleep infinity' - "$dir" "$3" &
+		exec sleep infinity' - "$dir" "$3" "$(lab_cgroup_options)" &
 	LAB_PIDS+=($!)
 	must 30 "host $2 is ready" test -s "$dir/pid"
 	lab_on_exit stop_host_daemon "$2"

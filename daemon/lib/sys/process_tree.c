@@ -79,6 +79,7 @@ int rf_cgroup_open(pid_t pid)
 	if (!get_cgroup_path(pid, path, sizeof(path)))
 		return -ENOENT;
 	fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	/* cppcheck-suppress resourceLeak ; the caller receives the descriptor. */
 	return fd < 0 ? -errno : fd;
 }
 

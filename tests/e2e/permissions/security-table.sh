@@ -138,9 +138,9 @@ member_changes() {
 
 # A member of the group ringfence can stop: the queries of other members, by occupying all their connections.
 member_stops() {
-	as member "$USERS_DIR/wire" seats "$(lab_socket "$LEADER")" 312 >"$LAB/seats" &
+	as member prlimit --nofile=4096 "$USERS_DIR/wire" seats "$(lab_socket "$LEADER")" 2040 >"$LAB/seats" &
 	LAB_PIDS+=($!)
-	must 3 "all seats are taken" grep -q "held 312" "$LAB/seats"
+	must 3 "all seats are taken" grep -q "held 2040" "$LAB/seats"
 	gets 75 member "$LEADER" leader db
 	said 'too many clients on its control socket'
 	gets 0 root "$LEADER" leader db

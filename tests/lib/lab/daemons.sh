@@ -190,3 +190,9 @@ lab_count_log_lines() {
 lab_has_logged_since() {
 	tail -n "+$(($2 + 1))" "$LAB/node$1.log" | grep -Eq -- "$3"
 }
+
+# `ip netns exec` hides the control groups, so a host of a pool mounts them again with these options. Other options
+# would change those of the whole machine (apply_cgroup_root_flags() in kernel/cgroup/cgroup.c).
+lab_cgroup_options() {
+	findmnt -nt cgroup2 -o FS-OPTIONS | head -n 1
+}

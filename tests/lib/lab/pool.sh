@@ -6,9 +6,7 @@
 LAB_POOL=pool0
 LAB_SECTION=pool
 LAB_VOLUME=$LAB_POOL
-# `ip netns exec` hides the control groups, so each daemon mounts them again. Other options would change those of
-# the whole host (apply_cgroup_root_flags() in kernel/cgroup/cgroup.c).
-LAB_CGROUP_OPTIONS=$(findmnt -nt cgroup2 -o FS-OPTIONS | head -n 1)
+LAB_CGROUP_OPTIONS=$(lab_cgroup_options)
 
 # lab_begin_pool HOSTS [FORMAT-OPTION...]: call lab_begin for a pool with fence = expiry and no data
 # device. The option --nodes adds spare node IDs.

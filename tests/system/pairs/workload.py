@@ -8,7 +8,6 @@ import subprocess
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from pathlib import Path
 
 from cluster import LEASE, TICK, Cluster, Failure, Host, read_process_state, send_signal, wait_for_exit, wait_until
 from fabric import LUNS
