@@ -329,6 +329,7 @@ static int start_node(struct area_state *p, const char *socket, struct iovec *me
 	load_seen_epochs(p, socket, cfg.seen_epochs);
 	cfg.priority = rf_area_priority(p);
 	cfg.old_leases = p->old_leases;
+	cfg.old_writes_ms = p->area.settle_ms;
 	p->has_old_sessions = p->is_kept && d->sessions_fd;
 	for (uint32_t i = 0; i < s->volumes; i++) {
 		uint32_t volume = p->config_index[i];

@@ -106,6 +106,8 @@ struct rf_core_config {
 	 * have expired yet.
 	 */
 	struct rf_old_leases old_leases;
+	/* Writes to the preceding area may be in flight for this long after the start. */
+	uint32_t old_writes_ms;
 	/*
 	 * In a pool, aligned memory of rf_core_lock_table_bytes() in which the core keeps this
 	 * host's locks. It is zeroed at first, and is consistent even if the daemon is killed.

@@ -22,6 +22,9 @@ void rf_migrate_freeze(struct rf_core *c, const uint8_t *new_area)
 void rf_migrate_on_event(struct rf_core *c, const struct rf_event *e)
 {
 	rf_assert(e->kind == RF_EV_CHANGE);
+	/* `ringfence change` is waiting for the answer. */
+	if (c->join.stage == JOIN_DONE && e->change.answer != c->migration.answer)
+		rf_slot_mark_dirty(c);
 	c->migration.proposal = e->change.answer ? rf_uuid_short(e->change.new_area) : 0;
 	c->migration.answer = e->change.answer;
 	if (e->change.decided)
@@ -67,7 +70,7 @@ uint64_t rf_migrate_wait_left_ns(const struct rf_core *c)
 	uint64_t at = c->cfg.now_ns + c->cfg.old_leases.quiesce_ms * RF_MS_NS;
 
 	rf_assert(c->cfg.old_leases.quiesce_ms >= c->cfg.old_leases.expiry_ms);
-	return at > c->now ? at - c->now : 0;
+	return at > c->now && !c->migration.is_covered ? at - c->now : 0;
 }
 
 static bool are_old_leases_running(const struct rf_core *c)
@@ -117,20 +120,85 @@ static void wait_for_migrating_owners(struct rf_core *c)
 			rf_detector_on_peer_migrating(c, j);
 }
 
+/*
+ * Return true if `node` had left the old area, or continues in this area with the same
+ * incarnation. Its slot in this area then shows every gate that it has open. Otherwise read
+ * that slot after each datagram of the node, and at each heartbeat.
+ */
+static bool confirm_node_switch(struct rf_core *c, uint32_t node)
+{
+	uint64_t incarnation;
+	const struct peer *p;
+
+	rf_assert(node >= 1 && node <= RF_NODES_MAX);
+	incarnation = c->cfg.old_leases.incarnation[node];
+	if (!incarnation || node > c->nodes)
+		return !incarnation;
+	if (node == c->me)
+		return incarnation == c->incarnation;
+	p = &c->peer[node];
+	if (p->incarnation == incarnation && p->has_switched)
+		return true;
+	if (p->heard_ns > p->read_submitted_ns || c->now - p->read_submitted_ns >= c->hb_ns / 2)
+		rf_peer_read_slot(c, node);
+	return false;
+}
+
+/* Return true if a wait for a lease of this area is too short for a lease of the old area. */
+static bool has_shorter_lease(const struct rf_core *c)
+{
+	const struct rf_timing *before = &c->cfg.old_leases.timing, *now = &c->super.timing;
+
+	rf_assert(before->lease_ms);
+	return now->lease_ms < before->lease_ms || now->grace_ms < before->grace_ms ||
+	       now->epsilon_ppm < before->epsilon_ppm;
+}
+
+/*
+ * End the wait for the old area when the ordinary rules of this area cover every old lease
+ * (rules ALL_SWITCHED and SHORTER_LEASE).
+ */
+static void cover_if_all_switched(struct rf_core *c)
+{
+	struct migration *m = &c->migration;
+
+	rf_assert(!m->is_covered && !m->is_frozen);
+	while (m->switched_nodes < RF_NODES_MAX &&
+	       confirm_node_switch(c, m->switched_nodes + 1))
+		m->switched_nodes++;
+	if (m->switched_nodes < RF_NODES_MAX ||
+	    (has_shorter_lease(c) && are_old_leases_running(c)))
+		return;
+	m->is_covered = true;
+	rf_slot_mark_dirty(c);
+}
+
 void rf_migrate_advance(struct rf_core *c)
 {
 	rf_assert(c->join.stage == JOIN_DONE);
-	if (c->migration.is_frozen)
+	if (c->migration.is_frozen) {
 		write_frozen_ballots(c);
-	else if (are_old_leases_running(c))
+		return;
+	}
+	if (are_old_leases_running(c))
 		wait_for_migrating_owners(c);
+	if (c->cfg.old_leases.timing.lease_ms && rf_migrate_wait_left_ns(c))
+		cover_if_all_switched(c);
 }
 
 void rf_migrate_fill_slot(const struct rf_core *c, struct rf_slot *s)
 {
+	const uint64_t settle_ms =
+		rf_max_u64(c->cfg.old_leases.quiesce_ms, c->cfg.old_writes_ms);
+
 	s->asked = c->migration.proposal;
 	s->answer = c->migration.answer;
 	s->change = RF_CHANGE_ABLE | RF_CHANGE_REPORTS;
-	if (c->super.changes && !rf_migrate_wait_left_ns(c))
+	if (!c->super.changes)
+		return;
+	s->change |= RF_CHANGE_RUNNING;
+	if (!rf_migrate_wait_left_ns(c))
+		s->change |= RF_CHANGE_COVERED;
+	if (c->now >= c->cfg.now_ns + settle_ms * RF_MS_NS)
 		s->change |= RF_CHANGE_SETTLED;
 }

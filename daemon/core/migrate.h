@@ -25,6 +25,10 @@ struct migration {
 	 * writing a marker into its ballot records. This is the time of the next such write.
 	 */
 	uint64_t write_ns;
+	/* In the new area, the number of node IDs, from 1, that are known to need no wait. */
+	uint32_t switched_nodes;
+	/* True if rule ALL_SWITCHED has ended the wait for the old area. */
+	bool is_covered;
 };
 
 void rf_migrate_on_event(struct rf_core *c, const struct rf_event *e);
@@ -37,8 +41,8 @@ bool rf_migrate_detect_freeze(struct rf_core *c, const struct volume *v, const u
 void rf_migrate_freeze(struct rf_core *c, const uint8_t *new_area);
 
 /*
- * After a migration to a new quorum area, return how much longer writes that were issued under
- * a lease from the previous area may be in flight. The result is in nanoseconds.
+ * After a migration to a new quorum area, return how much longer the previous area may admit
+ * writes that the records of this area do not show. The result is in nanoseconds.
  */
 uint64_t rf_migrate_wait_left_ns(const struct rf_core *c);
 /*

@@ -278,6 +278,7 @@ static void copy_slot_fields(const struct rf_core *c, struct peer *p, const stru
 		p->priority = s->priority;
 	p->held_s = s->held_s;
 	p->copied = s->change & RF_CHANGE_COPIED;
+	p->has_switched = s->change & RF_CHANGE_RUNNING;
 	memcpy(p->gate_open, s->gate_open, sizeof(p->gate_open));
 	memcpy(p->hears, s->hears, sizeof(p->hears));
 	memcpy(p->host, s->host, sizeof(p->host));

@@ -85,6 +85,7 @@ struct peer {
 	 * (RF_CHANGE_COPIED).
 	 */
 	bool copied;
+	bool has_switched; /* The peer's slot has the flag RF_CHANGE_RUNNING. */
 };
 
 void rf_peers_init(struct rf_core *c, struct peer *peers);

@@ -2,7 +2,7 @@
 /*
  * Detects in the running daemon that `ringfence change` proposes a new quorum area, and accepts
  * or rejects the proposal. See migrate.h. While no change is in progress, the only cost is one
- * read of each device header every ten heartbeats. The checks run in ringfence-scout, the only
+ * read of each device header every 0.5 to 2 s. The checks run in ringfence-scout, the only
  * helper process that the daemon forks after startup. That fork is acceptable because the
  * daemon restarts after a change anyway.
  */
@@ -22,7 +22,7 @@
 
 #define POLL_HEARTBEATS 10u
 #define POLL_MIN_MS 500u
-#define POLL_MAX_MS 5000u
+#define POLL_MAX_MS 2000u
 #define REQUEST_TIMEOUT_NS (10000 * RF_MS_NS)
 /*
  * Once a move to a new quorum area is final, the daemon waits this long before it blocks

@@ -331,7 +331,7 @@ struct rf_disk_slot {
 #define RF_CHANGE_COPIED 0x2u
 /*
  * All leases from the quorum area that was in use before the migration have expired, and no
- * write to that area is in flight.
+ * write to that area is in flight. Its space is free (rule OLD_SPACE).
  */
 #define RF_CHANGE_SETTLED 0x4u
 /*
@@ -339,6 +339,13 @@ struct rf_disk_slot {
  * only while all running nodes have it. It is unrelated to migration.
  */
 #define RF_CHANGE_REPORTS 0x8u
+/*
+ * A daemon runs in this area, which a migration created. If its incarnation began in the old
+ * area, a majority of the disks holds the slot that it carried over (rule ALL_SWITCHED).
+ */
+#define RF_CHANGE_RUNNING 0x10u
+/* The slots and timings of this area cover every old lease that has not expired. */
+#define RF_CHANGE_COVERED 0x20u
 
 /* A node's answer to a proposed migration to a new quorum area. */
 enum rf_consent {

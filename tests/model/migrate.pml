@@ -8,7 +8,10 @@
  * A node may freeze its ballot in A at any moment. A node that has joined A and finds it frozen
  * switches to B and keeps its leadership. It copies the highest epoch to its ballot in B and
  * then writes its slot there. After that, B is populated, and a node that starts joins B.
- * Leases in A are longer than in B.
+ * Leases in A are longer than in B, unless SAME_LEASE is defined.
+ *
+ * With SETTLES, a node in B may declare the change complete. All nodes then forget the leases of
+ * A at once, as a daemon does that starts afterwards.
  *
  * Each -DNO_... option removes one rule.
  */
@@ -28,7 +31,11 @@
 
 #define A 0
 #define B 1
+#ifdef SAME_LEASE
+#define LEASE(a) 1
+#else
 #define LEASE(a) (2 - (a))
+#endif
 #define GRACE 1
 #define WAIT(a) (LEASE(a) + GRACE)
 
@@ -61,6 +68,11 @@ bit area[N];
 bit sealing[N];
 byte left[N];		/* until the other's lease has run out */
 byte inherited[N];	/* until one that it had from A has */
+#ifdef SETTLES
+bit switched[N];	/* it has continued its incarnation in B */
+byte expiry[N];		/* until every lease of A has run out, if those of B are shorter */
+bit settled;
+#endif
 
 /* The gates. */
 byte gate[N], lease[N], flying[N], flight[N];
@@ -136,7 +148,11 @@ inline enter_b()
 {
 	area[i] = B; sealing[i] = 0;
 #ifndef NO_OLD_LEASES
-	inherited[i] = (slot[AT(A, 1 - i)] -> WAIT(A) : 0)
+	inherited[i] = (slot[AT(A, 1 - i)] -> WAIT(A) : 0);
+#endif
+#ifdef SETTLES
+	expiry[i] = (LEASE(A) > LEASE(B) && !settled -> WAIT(A) : 0);
+	inherited[i] = (settled -> 0 : inherited[i])
 #endif
 }
 
@@ -221,7 +237,25 @@ proctype node(byte i)
 #endif
 		pc[i] = CARRY }
 	:: d_step { pc[i] == CARRY && LANDED(i) -> submit(SLOT, (epoch[i] != 0)); pc[i] = ARRIVE }
-	:: d_step { pc[i] == ARRIVE && LANDED(i) -> pc[i] = (epoch[i] -> LEAD : IDLE) }
+	:: d_step { pc[i] == ARRIVE && LANDED(i) ->
+#ifdef SETTLES
+		switched[i] = 1;
+#endif
+		pc[i] = (epoch[i] -> LEAD : IDLE) }
+#ifdef SETTLES
+#ifdef NO_ALL_SWITCHED
+#define COVERED(j) true
+#else
+#define COVERED(j) (switched[j] || !slot[AT(A, j)])
+#endif
+#ifdef NO_SHORTER_LEASE
+#define EXPIRED true
+#else
+#define EXPIRED (expiry[i] == 0)
+#endif
+	:: d_step { !settled && area[i] == B && switched[i] && COVERED(1 - i) && EXPIRED ->
+		settled = 1; inherited[0] = 0; inherited[1] = 0; expiry[0] = 0; expiry[1] = 0 }
+#endif
 
 	/* A write that fails while it crosses ends the incarnation, as a crash does. */
 	:: d_step { giveups < GIVEUPS && !LANDED(i) && ghost[i].kind == 0 && pc[i] != CARRY && pc[i] != ARRIVE ->
@@ -252,6 +286,9 @@ proctype clock()
 	:: d_step {
 		for (k : 0 .. N - 1) {
 			down(lease[k]); down(flight[k]); down(left[k]); down(inherited[k]);
+#ifdef SETTLES
+			down(expiry[k]);
+#endif
 			gate[k] = (lease[k] -> gate[k] : 0);
 			flying[k] = (flight[k] -> flying[k] : 0);
 			age[k] = age[k] + ((pc[k] == RENEW || pc[k] == GRANT) && age[k] < LEASE(area[k]))

@@ -85,6 +85,9 @@ struct rf_area {
 	 * During that time, a leader may still hold a valid lease from the old area.
 	 */
 	bool is_migrating;
+	/* The time for which writes to the preceding area may still be in flight; 0 = none are.
+	 */
+	uint32_t settle_ms;
 };
 
 enum rf_area_match {

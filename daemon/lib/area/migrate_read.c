@@ -188,7 +188,7 @@ void rf_migrate_read_leases(struct rf_store *from, uint32_t disks, struct rf_old
 	uint64_t flight_ms = t->grace_ms;
 	union rf_decoded_record r;
 
-	memset(out, 0, sizeof(*out));
+	*out = (struct rf_old_leases){.timing = *t};
 	for (uint32_t n = 1; n <= from->super.id.nodes; n++) {
 		uint32_t good = rf_store_get_from(
 			from, disks, (struct rf_record_id){RF_KIND_SLOT, 0, n, 0}, &r);
@@ -200,6 +200,10 @@ void rf_migrate_read_leases(struct rf_store *from, uint32_t disks, struct rf_old
 		 */
 		if (r.slot.state == RF_SLOT_JOINED)
 			flight_ms = MAX(flight_ms, r.slot.held_s * 1000ull);
+		if (!rf_store_is_majority(from, good))
+			out->incarnation[n] = UINT64_MAX;
+		else if (r.slot.state != RF_SLOT_FREE)
+			out->incarnation[n] = r.slot.incarnation ?: UINT64_MAX;
 		if (rf_store_is_majority(from, good) &&
 		    !rf_bitmap_count(r.slot.gate_open, from->super.volumes))
 			continue;

@@ -704,6 +704,7 @@ int rf_area_resolve_paths(struct rf_area *area, const struct rf_area_options *op
 	area->is_redirected = true;
 	area->location = found->location;
 	area->is_migrating = found == &route.new_area && route.progress != RF_PROGRESS_COMPLETE;
+	area->settle_ms = route.record.settle_ms;
 	if (!found->present)
 		rc = rf_errmsg(err, err_bytes, -ENOENT,
 			       "%s: The quorum area has moved. Attach the new disks, or set "

@@ -30,7 +30,7 @@ enum rf_migrate_progress rf_store_progress(struct rf_store *s)
 				continue;
 			populated |= (slot.change & (RF_CHANGE_ABLE | RF_CHANGE_COPIED)) ==
 				     RF_CHANGE_ABLE;
-			complete |= slot.change & RF_CHANGE_SETTLED;
+			complete |= slot.change & (RF_CHANGE_SETTLED | RF_CHANGE_COVERED);
 		}
 	free(buf);
 	return complete    ? RF_PROGRESS_COMPLETE

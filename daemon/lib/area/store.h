@@ -57,8 +57,8 @@ enum rf_migrate_progress {
 	 */
 	RF_PROGRESS_POPULATED,
 	/*
-	 * The move to the new quorum area is complete. All data has been copied, all leases
-	 * from the old area have expired, and no write to the old area is in flight.
+	 * The move to the new quorum area is complete. All data has been copied, and no program
+	 * needs to consider the leases of the old area.
 	 */
 	RF_PROGRESS_COMPLETE,
 };

@@ -92,6 +92,13 @@ struct rf_old_leases {
 	 * needed.
 	 */
 	uint32_t quiesce_ms;
+	/* The timings of the old area. They are zero if that area could not be read. */
+	struct rf_timing timing;
+	/*
+	 * The incarnation that used each node ID when the old area was frozen. 0 means that the
+	 * slot was free, and UINT64_MAX that it was unreadable.
+	 */
+	uint64_t incarnation[RF_NODES_MAX + 1];
 };
 
 #endif

@@ -72,6 +72,8 @@ struct change {
 	uint64_t written_ns;
 	/* Another `ringfence change` command has taken over the change record. */
 	bool superseded;
+	/* The new area may overlap a former area to which a write can still be in flight. */
+	bool reuses_busy_space;
 	/* True for each node ID that an administrator has confirmed to be powered off. */
 	bool is_off[RF_NODES_MAX + 1];
 	/* The last sequence number of each slot that the change frees, or 0 for other slots. */
@@ -161,6 +163,13 @@ int node_acks_check_lagging(struct change *c);
 int node_acks_await(struct change *c);
 int node_acks_await_all_stopped(struct change *c, struct rf_area *disk_set);
 int node_acks_await_complete(struct change *c);
+/*
+ * Returns true if a write to the area that preceded `disk_set` may still be in flight (rule
+ * OLD_SPACE).
+ */
+bool node_acks_is_former_area_busy(const struct change *c, struct rf_area *disk_set);
+/* Waits until no such write can be in flight. */
+int node_acks_await_former_area(struct change *c, struct rf_area *disk_set);
 
 int change_execute(struct change *c);
 /*

@@ -11,8 +11,8 @@
 
 #define POLL_MS 20u
 /*
- * The time to wait for the nodes to acknowledge a change. A daemon can take 5 s to notice the
- * change record, and must then check that its fences support the change.
+ * The time to wait for the nodes to acknowledge a change. A daemon can take seconds to notice
+ * the change record, and must then check that its fences support the change.
  */
 #define ACK_TIMEOUT_MS 30000u
 /*
@@ -295,9 +295,8 @@ int node_acks_await_complete(struct change *c)
 		rc = poll_slot_monitor(c, &r->new_area);
 		r->progress = rf_store_progress(&r->new_area.store);
 		if (r->progress == RF_PROGRESS_POPULATED && was != r->progress)
-			note("The new quorum area is in use. Waiting %.1f s until all leader "
-			     "leases that were granted before the change have expired and "
-			     "in-flight writes have completed.",
+			note("The new quorum area is in use. Waiting up to %.1f s until all "
+			     "nodes have switched, or their earlier leases have expired.",
 			     r->record.settle_ms / 1000.0);
 		if (!rc && monitor_elapsed_ms() > ACK_TIMEOUT_MS + 3ull * r->record.settle_ms)
 			rc = fail(
@@ -310,5 +309,47 @@ int node_acks_await_complete(struct change *c)
 		if (is_node_joined(n) && monitor.slot[n].change & RF_CHANGE_COPIED)
 			note("Node %u (%s) has not switched to the new quorum area yet.", n,
 			     monitor.slot[n].host);
+	return rc;
+}
+
+/*
+ * A daemon without the flag RF_CHANGE_RUNNING completes a change only after the in-flight time,
+ * and so does an offline change. Its flag RF_CHANGE_SETTLED proves nothing beside other
+ * daemons, because it sets that flag at once if it starts after the change.
+ */
+static bool do_slots_show_busy_area(void)
+{
+	bool is_busy = false;
+
+	for (uint32_t n = 1; n <= monitor.nodes; n++) {
+		const uint8_t flags =
+			monitor.slot[n].state ? monitor.slot[n].change : RF_CHANGE_RUNNING;
+
+		if (flags & RF_CHANGE_RUNNING && flags & RF_CHANGE_SETTLED)
+			return false;
+		is_busy |= flags & RF_CHANGE_RUNNING;
+	}
+	return is_busy;
+}
+
+bool node_acks_is_former_area_busy(const struct change *c, struct rf_area *disk_set)
+{
+	start_slot_monitor(disk_set);
+	return c->redirect.record.settle_ms && do_slots_show_busy_area();
+}
+
+int node_acks_await_former_area(struct change *c, struct rf_area *disk_set)
+{
+	const uint32_t ms = c->redirect.record.settle_ms;
+	int rc = 0;
+
+	if (node_acks_is_former_area_busy(c, disk_set))
+		note("Waiting up to %.1f s until no write to the former quorum area can be in "
+		     "flight, so that its disk space can be reused.",
+		     ms / 1000.0);
+	while (!rc && do_slots_show_busy_area() && monitor_elapsed_ms() < ms)
+		rc = poll_slot_monitor(c, disk_set);
+	if (!rc)
+		c->redirect.record.settle_ms = 0;
 	return rc;
 }

@@ -2,7 +2,8 @@
 /*
  * Chooses the disks of the new quorum area and its offset on each disk. On a new disk, the area
  * starts at byte 0. On an existing quorum disk, the new area must not overlap the old one. It
- * is placed before the old area if it fits there, and otherwise after it.
+ * is placed before the old area if it fits there, and otherwise after it. While a former area
+ * can still receive writes, the space beyond both areas is preferred.
  */
 #include "change.h"
 #include "daemon/lib/area/device_id.h"
@@ -12,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 int placement_absolute_path(char to[RF_NOTICE_PATH_BYTES], const char *path)
@@ -144,7 +146,34 @@ static int open_planned_disk(struct change *c, unsigned i)
 				       : check_new_disk(c, d, &c->plan.in_use[i]);
 }
 
-static int choose_area_offset(struct change *c, unsigned i)
+/*
+ * Returns the offset beyond which no area before the current one can receive a write (rule
+ * OLD_SPACE). The result is 0 if none can, and UINT64_MAX if the change must wait.
+ *
+ * The record locates only the preceding area. Any earlier area that is still busy is before
+ * the current one, because the last change has applied this function too. The new area can thus
+ * avoid a wait if the timer that its daemons start lasts at least as long as the running one.
+ */
+static uint64_t find_end_of_busy_space(struct change *c)
+{
+	const struct rf_change_record *last = &c->redirect.record;
+	struct rf_old_leases old;
+	uint64_t offset = 0;
+
+	if (!node_acks_is_former_area_busy(c, &c->redirect.old_area))
+		return 0;
+	rf_migrate_read_leases(&c->redirect.old_area.store, RF_ALL_DISKS, &old);
+	if (c->request->offline || old.quiesce_ms < last->settle_ms ||
+	    !rf_uuid_equal(last->from.area, change_old_super(c)->predecessor))
+		return UINT64_MAX;
+	for (unsigned d = 0; d < RF_DISKS_MAX; d++)
+		offset = MAX(offset, last->from.offset_bytes[d]);
+	/* No node writes the backup superblock, except to repair it in its first block. */
+	return roundup(offset + last->from.copy_bytes + RF_STRIDE_MIN,
+		       c->plan.super.id.stride_bytes);
+}
+
+static int choose_area_offset(struct change *c, unsigned i, uint64_t busy_end)
 {
 	const struct disk *d = &c->plan.disk[i];
 	const uint64_t stride = c->plan.super.id.stride_bytes,
@@ -171,6 +200,12 @@ static int choose_area_offset(struct change *c, unsigned i)
 			    "--history. Each history entry takes %" PRIu64 " KiB.",
 			    d->path, bytes >> 10, (before > after ? before : after) >> 10,
 			    stride * c->plan.super.volumes >> 10);
+	if (busy_end && bytes <= after && busy_end <= end - bytes) {
+		before = 0;
+		used_end = MAX(used_end, busy_end);
+	} else if (busy_end == UINT64_MAX || (busy_end && holds_this_area(c, d))) {
+		c->reuses_busy_space = true;
+	}
 	c->plan.offset_bytes[i] = bytes <= before                 ? first
 				  : c->place[i] == RF_PLACE_START ? end - bytes
 								  : used_end;
@@ -181,6 +216,7 @@ int placement_plan(struct change *c)
 {
 	uint32_t state = rf_blob_user_max(rf_geo_payload_bytes(change_old_super(c)));
 	int rc = check_old_disk_identities(&c->redirect.old_area);
+	uint64_t busy_end;
 
 	rc = rc ? rc : resolve_disk_paths(c);
 	c->plan.overrides.data = c->request->overwrites;
@@ -195,8 +231,9 @@ int placement_plan(struct change *c)
 			    "--state-bytes cannot be reduced while daemons run, because a "
 			    "leader could save more application state during the change than "
 			    "the new limit allows. Stop all daemons and use --offline.");
+	busy_end = rc ? 0 : find_end_of_busy_space(c);
 	for (unsigned i = 0; i < c->plan.disks && !rc; i++)
-		rc = choose_area_offset(c, i);
+		rc = choose_area_offset(c, i, busy_end);
 	rc = rc ? rc : node_acks_check_lagging(c);
 	return rc ? rc : format_plan_timing(&c->plan);
 }

@@ -125,8 +125,9 @@ static void print_change_impact(const struct change *c, uint32_t settle_ms)
 
 	putchar('\n');
 	if (!c->request->offline)
-		printf("%s during the change. For %.1f s after the switch to "
-		       "the new area:\n  - Nodes cannot join the cluster.\n  - `ringfence "
+		printf("%s during the change. Until all nodes have switched to the new area, "
+		       "and for "
+		       "at most %.1f s:\n  - Nodes cannot join the cluster.\n  - `ringfence "
 		       "fence` is rejected.\n  - A failover waits until the previous leader's "
 		       "lease has expired.\n",
 		       rf_super_is_pool(&c->plan.super) ? "All hosts keep their locks"

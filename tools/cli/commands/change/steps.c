@@ -27,14 +27,34 @@ static int roll_back_change(struct change *c)
 	return rc;
 }
 
+/* Returns true unless every disk of the old area is known to hold the new area too. */
+static bool releases_old_disk(const struct rf_redirect *r)
+{
+	const struct rf_area *old = &r->old_area;
+	uint32_t kept = 0;
+	struct rf_super s;
+	uint64_t base;
+
+	rf_for_each_disk (&old->store, old->present, d)
+		kept += rf_locate_confirm_area(old->fd[d], &r->new_area.location, &s, &base);
+	return !kept || kept < old->store.super.disk_count;
+}
+
 /*
- * Marks the change as done and erases the superblocks of the old quorum area. All in-flight
- * writes to the old area have completed by now, so a later change may reuse its disk space.
+ * Marks the change as done and erases the superblocks of the old quorum area. A disk that the
+ * change releases may get any other use, so the command first waits for the writes to it. On
+ * the other disks, `settle_ms` in the record makes the next change wait (rule OLD_SPACE).
  */
 static int clean_up_old_area(struct change *c)
 {
-	int rc = change_record_write(c, RF_STAGE_DONE);
+	struct rf_redirect *r = &c->redirect;
+	int rc = 0;
 
+	if (releases_old_disk(r))
+		rc = node_acks_await_former_area(c, &r->new_area);
+	else if (!node_acks_is_former_area_busy(c, &r->new_area))
+		r->record.settle_ms = 0;
+	rc = rc ? rc : change_record_write(c, RF_STAGE_DONE);
 	if (!rc)
 		erase_area_superblocks(&c->redirect.old_area, true);
 	return rc;
@@ -61,8 +81,10 @@ static int begin_area_change(struct change *c)
  */
 static int prepare_change(struct change *c)
 {
-	int rc = new_area_write(c);
+	int rc = c->reuses_busy_space ? node_acks_await_former_area(c, &c->redirect.old_area)
+				      : 0;
 
+	rc = rc ? rc : new_area_write(c);
 	if (c->request->offline) {
 		rc = rc ? rc : old_area_set_moved(c, true);
 		return rc ? rc : node_acks_await_all_stopped(c, &c->redirect.old_area);
