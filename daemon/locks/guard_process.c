@@ -22,7 +22,7 @@
 #define ISOLATION_NS (30000 * RF_MS_NS)
 
 struct guard {
-	struct rf_guard_identity id = {};
+	struct rf_guard_identity id;
 	struct sockaddr_un address;
 	int listen;
 	int daemon;        /* The connection to the daemon, or -1. */
