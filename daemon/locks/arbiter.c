@@ -20,6 +20,8 @@
 #define PROBE_GRID_NS (250 * RF_MS_NS)
 /* An offer ends after this time if the cache is not prepared, although no LUN has stalled. */
 #define PREPARE_NS (30000 * RF_MS_NS)
+/* Requests for the page cache are first refused for this long after a stalled preparation. */
+#define STALL_PAUSE_NS (5000 * RF_MS_NS)
 #define FIRST_WAITERS 256u
 
 /* ---- The table of the local owners of a pool's locks ---- */
@@ -342,7 +344,16 @@ static unsigned get_local_work(const struct rf_lock_waiter *w, const struct rf_l
 	       (w->lock.mode && w->flags & RF_CTL_BUFFERED ? RF_SYNC_PREPARE : 0);
 }
 
-/* Grant a lock whose offer the client has read, or pass it on (rule LOCK_OFFER). */
+static bool is_cache_stalled(const struct rf_arbiter *a)
+{
+	return a->now_ns < a->stalled_until_ns;
+}
+
+/*
+ * Grant a lock whose offer the client has read, or pass it on (rule LOCK_OFFER). A slow guard
+ * looks like one that waits for the stalled LUN, so the next attempt follows after a pause. The
+ * pause doubles, because each attempt delays the other hosts and can leave a blocked guard.
+ */
 static void complete_offer(struct rf_arbiter *a, struct rf_lock_waiter *w)
 {
 	const bool has_session = rf_owners_find_session(a->owners, w->lock.session);
@@ -352,9 +363,12 @@ static void complete_offer(struct rf_arbiter *a, struct rf_lock_waiter *w)
 		grant_lock(a, w);
 		return;
 	}
-	if (has_session && a->now_ns - w->sync_ns >= PROBE_NS)
-		a->is_cache_stalled = a->ops->has_stalled_lun(a->ctx);
-	if (!has_session || a->is_cache_stalled || a->now_ns - w->sync_ns >= PREPARE_NS)
+	if (has_session && a->now_ns - w->sync_ns >= PROBE_NS && !is_cache_stalled(a) &&
+	    a->ops->has_stalled_lun(a->ctx)) {
+		a->stall_pause_ns = MAX(2 * a->stall_pause_ns, STALL_PAUSE_NS);
+		a->stalled_until_ns = a->now_ns + a->stall_pause_ns;
+	}
+	if (!has_session || is_cache_stalled(a) || a->now_ns - w->sync_ns >= PREPARE_NS)
 		finish_waiter(a, w, (struct rf_lock_outcome){.error = EBUSY});
 }
 
@@ -384,7 +398,7 @@ static void serve_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w)
 		    !a->ops->has_unread_rows(a->ctx, (uint32_t)(w - a->waiter)))) {
 		complete_offer(a, w);
 	} else if (is_unresponsive(a, w) ||
-		   (a->is_cache_stalled && w->flags & RF_CTL_BUFFERED && !m.own)) {
+		   (is_cache_stalled(a) && w->flags & RF_CTL_BUFFERED && !m.own)) {
 		finish_waiter(a, w, (struct rf_lock_outcome){.error = EBUSY});
 	} else if (op && op->waiter == w) {
 		if (op->obstacle.error)
@@ -537,7 +551,8 @@ uint64_t rf_arbiter_advance(struct rf_arbiter *a, uint64_t now_ns)
 	uint64_t next_ns;
 
 	a->now_ns = now_ns;
-	a->is_cache_stalled = a->is_cache_stalled && a->ops->has_stalled_lun(a->ctx);
+	if (a->stall_pause_ns && !a->ops->has_stalled_lun(a->ctx))
+		a->stall_pause_ns = a->stalled_until_ns = 0;
 	next_ns = serve_queue(a);
 	remove_left_places(a);
 	for (uint32_t i = 0; a->operations && i < RF_CORE_LOCK_REQUESTS; i++)

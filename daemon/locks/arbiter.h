@@ -147,8 +147,8 @@ struct rf_arbiter {
 	struct rf_lock_operation operation[RF_CORE_LOCK_REQUESTS];
 	uint32_t operations;
 	enum { RF_PLACE_FREE, RF_PLACE_USED, RF_PLACE_LEFT } place[RF_CORE_LOCK_REQUESTS];
-	/* A request was passed over for a stalled LUN, which has not recovered since. */
-	bool is_cache_stalled;
+	/* The end and the length of the last pause for a LUN that is still stalled; else 0. */
+	uint64_t stalled_until_ns, stall_pause_ns;
 	uint64_t now_ns; /* The time of the current rf_arbiter_advance(). */
 	bool may_have_surplus[RF_LOCK_BUCKETS_MAX];
 };

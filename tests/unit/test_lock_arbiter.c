@@ -331,7 +331,12 @@ static void stalled_lun_passes_the_lock_on(void **state)
 	assert_int_equal(get_core_mode("lv0"), RF_MODE_NONE);
 	assert_int_equal(request(CLIENT, 1, 0, RF_MODE_EXCLUSIVE, 0), EBUSY);
 	request_flags = 0;
-	assert_int_equal(set(2, 0, RF_MODE_EXCLUSIVE, 0), 0);
+	assert_int_equal(set(2, 1, RF_MODE_EXCLUSIVE, 0), 0);
+
+	/* The guard may only have been slow. */
+	pass_ms(5000);
+	request_flags = RF_CTL_BUFFERED;
+	assert_int_equal(request(CLIENT, 1, 0, RF_MODE_EXCLUSIVE, 0), PENDING);
 }
 
 static void waiter_needs_its_session_only_for_the_grant(void **state)
