@@ -96,7 +96,6 @@ static void disconnect_guard(struct rf_locks *l, struct rf_guard *g)
 				   "The process " RF_GUARD_NAME " has exited. Try again.");
 	g->fd = -1;
 	g->pid = g->work = g->client = 0;
-	g->started_ns = 0;
 	if (!g->is_closing)
 		set_guard_busy(l, g, false);
 }
@@ -138,7 +137,8 @@ static void on_guard_reply(struct rf_locks *l, struct rf_guard *g,
 {
 	if (r->is_greeting) {
 		g->pid = r->pid;
-		g->started_ns = 0;
+		if (g->is_new)
+			l->guards.ordered_ns = 0;
 		return;
 	}
 	if (g->work & RF_GUARD_CHECK_JOB)
@@ -216,7 +216,9 @@ static int connect_guard(struct rf_locks *l, struct rf_guard *g)
 		return -ENOMEM;
 	}
 	g->fd = fd;
-	g->started_ns = is_new ? rf_loop_clock_ns() : 0;
+	g->is_new = is_new;
+	if (is_new && !l->guards.ordered_ns)
+		l->guards.ordered_ns = rf_loop_clock_ns();
 	if (is_new && s->flags & RF_SESSION_BUFFERED && get_pool_config(l)->devices &&
 	    !g->was_replaced)
 		rf_log(RF_LOG_WARNING,
@@ -285,14 +287,16 @@ void rf_guards_check(struct rf_locks *l)
 					 s->flags & RF_SESSION_BUFFERED ? RF_GUARD_WATCH
 									: RF_GUARD_CHECK_JOB,
 					 false, -1);
-		if (g->started_ns && rf_loop_clock_ns() - g->started_ns >= START_NS &&
-		    l->guards.forker.pid > 0) {
-			kill(l->guards.forker.pid, SIGKILL);
-			g->started_ns = 0;
-		}
-		if (g->started_ns || rf_loop_clock_ns() < g->retry_ns)
+		if (rf_loop_clock_ns() < g->retry_ns)
 			schedule_guard_check(l);
 	}
+	if (l->guards.ordered_ns && rf_loop_clock_ns() - l->guards.ordered_ns >= START_NS) {
+		if (l->guards.forker.pid > 0)
+			kill(l->guards.forker.pid, SIGKILL);
+		l->guards.ordered_ns = 0;
+	}
+	if (l->guards.ordered_ns)
+		schedule_guard_check(l);
 }
 
 static void on_guard_timer(struct rf_timer *timer, uint64_t now_ns)

@@ -22,12 +22,14 @@ struct rf_guards {
 				     begun. */
 		uint32_t closing_done; /* The steps of that work that have succeeded. */
 		bool is_error_seen, has_logged, was_replaced;
-		uint64_t started_ns; /* When a guard that has not greeted yet was ordered; else
-					0. */
-		uint64_t busy_ns;    /* The first attempt of unfinished work; 0 = none. */
-		uint64_t retry_ns;   /* The earliest time of the next request. */
+		bool is_new;       /* The forker was asked for this guard. */
+		uint64_t busy_ns;  /* The first attempt of unfinished work; 0 = none. */
+		uint64_t retry_ns; /* The earliest time of the next request. */
 	} guard[RF_CONTROL_SLOTS];
 	struct rf_helper forker;
+	/* The first order to the forker since a new guard greeted; 0 = none. It outlives its
+	 * session. */
+	uint64_t ordered_ns;
 	int epoll; /* Covers all connections, or is -1 before the first. */
 	struct rf_op op;
 	struct rf_timer timer;
