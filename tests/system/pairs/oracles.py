@@ -164,6 +164,12 @@ class Oracles:
         host = other.host
         if host.is_fenced:
             return False
+        # An orderly stop waits for a holder for at least 90 s (ringfence(7)), and renews the lease meanwhile.
+        if "daemon-shutdown" in host.outages and host.daemon_pid and other.is_suspended and other.granted_at:
+            return True
+        # A host that is being fenced keeps its locks until an eviction has removed its keys.
+        if host.is_dismissed and other.granted_at and self.records[host].has_keys and waiter.host.has_hung_lun:
+            return True
         if not host.can_renew or (host.is_dismissed and other.state != "ended"):
             # The host may have been granted the lock, and only an eviction releases it.
             return host.can_renew or not waiter.host.can_evict(host)
