@@ -45,6 +45,10 @@ expect_worker_holds() {
 	expect_exit 1 tool 2 lock -w 0.3 pool0 job true
 }
 
+print_guards() {
+	pgrep --exact --ns "${LAB_DAEMON[1]}" --nslist net ringfence-cache
+}
+
 expect_release_after_worker() {
 	kill -KILL "$WORKER"
 	expect_exit 0 tool 2 lock -w 30 pool0 job true
@@ -56,9 +60,7 @@ leave_worker
 expect_worker_holds
 restart_daemon USR2 1
 expect_worker_holds
-for pid in $(ip netns pids "$LAB_TAG-n1"); do
-	[ "$(cat "/proc/$pid/comm" 2>/dev/null)" != ringfence-cache ] || guard=$pid
-done
+guard=$(print_guards)
 lab_kill_with_holder 1
 kill -KILL "$guard"
 lab_start_pool 1
@@ -71,6 +73,13 @@ for how in 'umount -l "$0"' 'mount -o remount,bind,ro "$0"'; do
 	expect_worker_holds
 	expect_release_after_worker
 done
+
+say "A worker keeps the lock if a later mount hides its control group."
+leave_worker unshare --mount
+expect_exit 0 nsenter --target "$WORKER" --mount mount -t tmpfs none "$unit"
+expect_exit 1 tool 2 lock -w 1 pool0 job true
+expect_worker_holds
+expect_release_after_worker
 
 say "A worker is stopped when its host leaves the pool."
 leave_worker
@@ -96,3 +105,29 @@ for signal in TERM KILL; do
 done
 must 10 "all control groups are removed" has_no_group
 must 10 "the guards have removed their files" eval "[ \"\$(ls '$(lab_socket 1).guards')\" = pool0.errors ]"
+
+say "A new guard follows a worker outside the container of the daemon."
+box=$unit-daemon
+remove_box() {
+	local pid
+	while read -r pid; do
+		echo "$pid" >"${box%/*}/cgroup.procs"
+	done <"$box/cgroup.procs"
+	rmdir "$box"
+}
+mkdir "$box"
+lab_on_exit wait_until 10 remove_box
+cat >"$LAB/enter-box" <<END
+echo \$\$ >"/sys/fs/cgroup${box#"$hierarchy"}/cgroup.procs"
+exec unshare --cgroup sh -c 'umount /sys/fs/cgroup && mount -nt cgroup2 -o "\$0" cgroup2 /sys/fs/cgroup && exec "\$@"' \\
+	"$LAB_CGROUP_OPTIONS" "\$@"
+END
+LAB_UNDER="sh -e $LAB/enter-box" restart_daemon USR2 1
+leave_worker
+guard=$(print_guards)
+kill -KILL "$guard"
+must 30 "the guard is replaced" lab_has_logged_since 1 "$RESTART_LINE" 'gets a new ringfence-cache'
+expect_exit 1 tool 2 lock -w 1 pool0 job true
+expect_worker_holds
+kill -KILL "$WORKER"
+expect_exit 0 tool 2 lock -w 30 pool0 job true

@@ -83,10 +83,14 @@ int rf_cgroup_open(pid_t pid)
 	return fd < 0 ? -errno : fd;
 }
 
-/* The path leads through the parent, so that it also serves rmdir(2). */
+/*
+ * The parent can be covered by another mount, or lie outside the mount of the descriptor. The
+ * cgroup would then appear to be removed, so only rmdir(2) uses that path.
+ */
 void rf_tree_from_fd(struct rf_tree *t, int fd, const char *name)
 {
-	snprintf(t->cgroup, sizeof(t->cgroup), "/proc/self/fd/%d/../%s", fd, name);
+	snprintf(t->cgroup, sizeof(t->cgroup), "/proc/self/fd/%d/.", fd);
+	snprintf(t->removal_path, sizeof(t->removal_path), "/proc/self/fd/%d/../%s", fd, name);
 }
 
 /* Does nothing before Linux 5.14, which added cgroup.kill. */
@@ -107,6 +111,7 @@ void rf_tree_find(struct rf_tree *t, const char *name)
 {
 	char own[RF_TREE_PATH_BYTES];
 
+	*t->removal_path = 0;
 	if (!get_cgroup_path(0, own, sizeof(own)) ||
 	    snprintf(t->cgroup, sizeof(t->cgroup), "%s/%s", own, name) >=
 		    (int)sizeof(t->cgroup))
@@ -142,12 +147,12 @@ static FTS *open_cgroup_walk(const struct rf_tree *t)
 
 void rf_tree_destroy(struct rf_tree *t)
 {
-	FTS *walk =
-		*t->cgroup && rmdir(t->cgroup) && errno == EBUSY ? open_cgroup_walk(t) : NULL;
+	const char *top = *t->removal_path ? t->removal_path : t->cgroup;
+	FTS *walk = *t->cgroup && rmdir(top) && errno == EBUSY ? open_cgroup_walk(t) : NULL;
 
 	for (const FTSENT *e; walk && (e = fts_read(walk));)
 		if (e->fts_info == FTS_DP)
-			rmdir(e->fts_path);
+			rmdir(e->fts_level == FTS_ROOTLEVEL ? top : e->fts_path);
 	if (walk)
 		fts_close(walk);
 	*t->cgroup = 0;

@@ -21,6 +21,8 @@ struct rf_tree {
 	 * "" if no cgroup could be created.
 	 */
 	char cgroup[RF_TREE_PATH_BYTES];
+	/* The path for rmdir(2) if `cgroup` leads through a descriptor, and otherwise "". */
+	char removal_path[RF_TREE_PATH_BYTES];
 };
 
 /*
