@@ -68,7 +68,7 @@ expect_worker_holds
 expect_release_after_worker
 
 say "The daemon creates the group for a container that hides the hierarchy, or has it read-only."
-for how in 'umount -l "$0"' 'mount -o remount,bind,ro "$0"'; do
+for how in 'umount -l "$0"' 'mount -t tmpfs none "$0"' 'mount -o remount,bind,ro "$0"'; do
 	leave_worker unshare --mount --cgroup sh -c "$how"' && exec "$@"' "$hierarchy"
 	expect_worker_holds
 	expect_release_after_worker

@@ -7,11 +7,13 @@
 #include <fcntl.h>
 #include <fts.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "mount_table.h"
@@ -51,13 +53,15 @@ static const char *find_cgroup_mount(void)
 
 /*
  * Writes the directory of the cgroup of a process to `path`. Returns false if it cannot be
- * determined. The path of a cgroup outside the caller's namespace starts with "/..".
+ * determined. The path of a cgroup outside the caller's namespace starts with "/..". The mount
+ * table also lists a hierarchy that another mount covers.
  */
 static bool get_cgroup_path(pid_t pid, char *path, size_t bytes)
 {
 	const char *mount = find_cgroup_mount();
 	char line[PATH_MAX];
 	bool is_found = false;
+	struct statfs fs;
 	FILE *f;
 
 	snprintf(line, sizeof(line), pid ? "/proc/%d/cgroup" : "/proc/self/cgroup", (int)pid);
@@ -68,7 +72,8 @@ static bool get_cgroup_path(pid_t pid, char *path, size_t bytes)
 		fclose(f);
 	line[strcspn(line, "\n")] = 0;
 	return is_found &&
-	       snprintf(path, bytes, "%s%s", mount, line[4] ? line + 3 : "") < (int)bytes;
+	       snprintf(path, bytes, "%s%s", mount, line[4] ? line + 3 : "") < (int)bytes &&
+	       !statfs(path, &fs) && fs.f_type == CGROUP2_SUPER_MAGIC;
 }
 
 int rf_cgroup_open(pid_t pid)
