@@ -81,7 +81,7 @@ int rf_guard_connect(struct rf_helper *forker, const struct rf_guard_identity *i
 /* ---- guard_job.c ---- */
 
 struct rf_guard_job {
-	int directory; /* SOCKET.guards, in which a file identifies the control group. */
+	int directory; /* SOCKET.guards, in which a link identifies the control group. */
 	uint64_t session;
 	int fd; /* The control group, or -1. */
 	struct rf_tree tree;
@@ -105,7 +105,7 @@ void rf_guard_job_remove(struct rf_guard_job *job);
 /* ---- guard_luns.c ---- */
 
 struct rf_guard_luns {
-	/* Each guard of the pool appends a byte to this file when it receives a write error. */
+	/* Each guard of the pool extends this file by a byte when it receives a write error. */
 	int error_log;
 	off_t logged_errors; /* The size of that file at the last check; -1 = not watched yet.
 			      */

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -16,11 +17,15 @@
 /* This is the default of `ringfence lock --kill-after`. */
 #define KILL_AFTER_NS (10000 * RF_MS_NS)
 #define DIRECTORY_FLAGS (O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+#define HANDLE_TEXT_BYTES 40
 
-/* A file handle identifies a control group in every namespace (fs/kernfs/mount.c). */
+/*
+ * A file handle identifies a control group in every namespace. It contains the ID of the group
+ * (kernfs_encode_fh() in fs/kernfs/mount.c).
+ */
 union job_handle {
 	struct file_handle head;
-	char space[sizeof(struct file_handle) + MAX_HANDLE_SZ];
+	char space[sizeof(struct file_handle) + sizeof(uint64_t)];
 };
 
 static const char *get_handle_file(const struct rf_guard_job *j)
@@ -37,36 +42,36 @@ static void set_job_group(struct rf_guard_job *j, int fd)
 	rf_tree_from_fd(&j->tree, fd, rf_ctl_job_name(j->session).text);
 }
 
+/* A short symbolic link needs no block, so a full /run does not prevent it (mm/shmem.c). */
 static int save_job_handle(const struct rf_guard_job *j)
 {
-	union job_handle h = {.head.handle_bytes = MAX_HANDLE_SZ};
-	int mount_id, rc, file;
+	union job_handle h = {.head.handle_bytes = sizeof(uint64_t)};
+	char text[HANDLE_TEXT_BYTES];
+	uint64_t id;
+	int mount_id;
 
 	if (name_to_handle_at(j->fd, "", &h.head, &mount_id, AT_EMPTY_PATH))
 		return -errno;
-	file = openat(j->directory, get_handle_file(j), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-	if (file < 0)
-		return -errno;
-	rc = write(file, &h, sizeof(h)) == sizeof(h) ? 0 : -ENOSPC;
-	close(file);
-	return rc;
+	memcpy(&id, h.head.f_handle, sizeof(id));
+	snprintf(text, sizeof(text), "%d:%" PRIu64, h.head.handle_type, id);
+	/* A request can be repeated, but only before the command starts. */
+	unlinkat(j->directory, get_handle_file(j), 0);
+	return symlinkat(text, j->directory, get_handle_file(j)) ? -errno : 0;
 }
 
 /* Finds the group that an earlier guard has created. Returns 0 also if there is none. */
 static int restore_job_group(struct rf_guard_job *j)
 {
-	const int file = openat(j->directory, get_handle_file(j), O_RDONLY | O_CLOEXEC);
-	union job_handle h;
+	union job_handle h = {.head.handle_bytes = sizeof(uint64_t)};
+	char text[HANDLE_TEXT_BYTES] = "";
 	int hierarchy, fd, rc;
-	ssize_t bytes;
+	uint64_t id;
 
-	if (file < 0)
+	if (readlinkat(j->directory, get_handle_file(j), text, sizeof(text) - 1) < 0)
 		return errno == ENOENT ? 0 : -errno;
-	bytes = read(file, &h, sizeof(h));
-	close(file);
-	/* The command starts only after the file has been written. */
-	if (bytes != sizeof(h))
-		return bytes < 0 ? -errno : 0;
+	if (sscanf(text, "%d:%" SCNu64, &h.head.handle_type, &id) != 2)
+		return -EBADMSG;
+	memcpy(h.head.f_handle, &id, sizeof(id));
 	hierarchy = rf_cgroup_open(0);
 	if (hierarchy < 0)
 		return hierarchy;

@@ -84,9 +84,13 @@ static int open_lun(const struct rf_guard_luns *g, const char *path)
 	return fd < 0 ? -errno : fd;
 }
 
+/* An append is atomic, but only a hole fits into a full filesystem. */
 static void log_write_error(void *luns)
 {
-	(void)!write(((struct rf_guard_luns *)luns)->error_log, "", 1);
+	const int fd = ((struct rf_guard_luns *)luns)->error_log;
+
+	if (write(fd, "", 1) != 1)
+		(void)!ftruncate(fd, lseek(fd, 0, SEEK_END) + 1);
 }
 
 /* A LUN that has hung since before the grant cannot have writes of the session. */

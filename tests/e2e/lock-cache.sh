@@ -36,6 +36,11 @@ for node in 1 2; do
 	sleep infinity 3<"${lun[node]}" 4<"${parted[node]}" &
 	LAB_PIDS+=($!)
 done
+guards=$(lab_socket 1).guards
+mkdir "$guards"
+mount -t tmpfs -o size=64k none "$guards" || lab_skip "cannot mount a tmpfs"
+LAB_MOUNTS+=("$guards")
+expect_exit 1 cp /dev/zero "$guards/filler" # The guards must work while /run is full.
 lab_start_pool 1 2
 
 printf '%s\n' 'printf "$2" | dd of="$1" conv=notrunc status=none' >"$LAB/put"
@@ -73,6 +78,7 @@ expect_value 2 "${lun[2]}" downgraded
 lab_path_fail 1 write # This comes first, because a sync(2) of any program could write the page.
 "${put[@]}" "${lun[1]}" lost
 client_expect a "set data 0" EREMOTEIO
+expect "the other guards learn of the error" test -s "$guards/pool0.errors"
 expect_exit 1 tool 2 lock -n pool0 data true
 client_expect a "set data 0"
 expect_exit 74 tool 1 lock pool0 data "${put[@]}" "${lun[1]}" lost

@@ -10,6 +10,10 @@ lab_use array restart
 lab_require_programs python3 unshare
 lab_begin_pool 2 --lease 5s --in-flight 5s --suspect 5s --isolation 10s
 lab_use_array 1 2
+guards=$(lab_socket 1).guards
+mkdir "$guards"
+mount -t tmpfs -o size=64k,nr_inodes=64 none "$guards" || lab_skip "cannot mount a tmpfs"
+LAB_MOUNTS+=("$guards")
 lab_start_pool 1 2
 hierarchy=$(findmnt -nt cgroup2 -o TARGET | head -n 1)
 unit=$hierarchy$(sed -n 's/^0:://p' /proc/self/cgroup)/$LAB_TAG
@@ -55,7 +59,8 @@ expect_release_after_worker() {
 	must 10 "the control group is removed" has_no_group
 }
 
-say "A worker keeps the lock through restarts of the daemon, and through the loss of its guard."
+say "A worker keeps the lock through restarts of the daemon, and through the loss of its guard. /run is full."
+expect_exit 1 cp /dev/zero "$guards/filler"
 leave_worker
 expect_worker_holds
 restart_daemon USR2 1
@@ -66,6 +71,7 @@ kill -KILL "$guard"
 lab_start_pool 1
 expect_worker_holds
 expect_release_after_worker
+rm "$guards/filler"
 
 say "The daemon creates the group for a container that hides the hierarchy, or has it read-only."
 for how in 'umount -l "$0"' 'mount -t tmpfs none "$0"' 'mount -o remount,bind,ro "$0"'; do
@@ -104,7 +110,7 @@ for signal in TERM KILL; do
 	expect_exit 0 tool 2 lock -w 30 pool0 inner true
 done
 must 10 "all control groups are removed" has_no_group
-must 10 "the guards have removed their files" eval "[ \"\$(ls '$(lab_socket 1).guards')\" = pool0.errors ]"
+must 10 "the guards have removed their files" eval "[ \"\$(ls '$guards')\" = pool0.errors ]"
 
 say "A new guard follows a worker outside the container of the daemon."
 box=$unit-daemon
