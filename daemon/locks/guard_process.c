@@ -81,6 +81,14 @@ static void set_daemon(struct guard *g, int fd)
 	_exit(0);
 }
 
+static void report_file_error(const struct guard *g, int error, struct rf_guard_reply *r)
+{
+	r->error = ENOTSUP;
+	snprintf(r->text, sizeof(r->text),
+		 "%.88s.guards: Failed to create a file: %.30s. Check that filesystem.",
+		 g->id.socket, rf_error_text(error));
+}
+
 /* Returns the descriptor of the control group, or -1 after storing the error. */
 static int start_job(struct guard *g, const struct rf_guard_request *q, int parent,
 		     struct rf_guard_reply *r)
@@ -89,6 +97,10 @@ static int start_job(struct guard *g, const struct rf_guard_request *q, int pare
 
 	if (fd >= 0)
 		return fd;
+	if (g->job.fd >= 0) {
+		report_file_error(g, -fd, r);
+		return -1;
+	}
 	r->error = ENOTSUP;
 	snprintf(r->text, sizeof(r->text),
 		 "Failed to create a control group for the command: %s. Mount cgroup2 "
@@ -173,25 +185,30 @@ static void run_without_daemon(struct guard *g)
 		exit_guard(g);
 }
 
-/* Returns false on failure. The daemon then sees the closed connection, and tries again. */
+/* Returns false with errno on failure. */
 static bool open_guard_files(struct guard *g)
 {
 	const int directory = rf_guard_open_directory(g->id.socket);
 	char path[PATH_MAX];
 
+	if (directory < 0)
+		return false;
 	g->job = (struct rf_guard_job){
 		.directory = directory, .session = g->id.session, .fd = -1};
 	snprintf(path, sizeof(path), "%s.errors", g->id.pool);
 	g->luns.error_log =
 		openat(directory, path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
+	if (g->luns.error_log < 0)
+		return false;
 	g->luns.logged_errors = -1;
 	snprintf(path, sizeof(path), "%s" RF_CTL_SESSIONS_SUFFIX, g->id.socket);
 	g->sessions = g->id.has_byte ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+	if (g->sessions < 0 && g->id.has_byte)
+		return false;
 	g->address = rf_guard_get_address(directory, g->id.session);
 	g->listen = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	unlink(g->address.sun_path);
-	return g->luns.error_log >= 0 && (g->sessions >= 0 || !g->id.has_byte) &&
-	       !bind(g->listen, (struct sockaddr *)&g->address, sizeof(g->address)) &&
+	return !bind(g->listen, (struct sockaddr *)&g->address, sizeof(g->address)) &&
 	       !listen(g->listen, SOMAXCONN);
 }
 
@@ -205,12 +222,25 @@ static void close_standard_streams(void)
 	close(null);
 }
 
+/* Fails the first request, so that the cause is reported. The next request gets a new guard. */
+[[noreturn]] static void reject_request(const struct guard *g, int connection, int error)
+{
+	struct rf_guard_reply r = {0};
+	uint32_t flags;
+
+	report_file_error(g, error, &r);
+	poll(&(struct pollfd){.fd = connection, .events = POLLIN}, 1, -1);
+	if (recv(connection, &flags, sizeof(flags), 0) > 0)
+		rf_packet_try_send(connection, &r, sizeof(r));
+	_exit(1);
+}
+
 [[noreturn]] static void run_guard(const struct rf_guard_identity *id, int connection)
 {
 	struct guard g = {.id = *id, .daemon = -1};
 
 	if (!open_guard_files(&g))
-		_exit(1);
+		reject_request(&g, connection, errno);
 	set_daemon(&g, connection);
 	for (;;) {
 		struct pollfd fds[] = {{.fd = g.daemon, .events = POLLIN},

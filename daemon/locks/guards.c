@@ -113,11 +113,12 @@ static void finish_lock_work(struct rf_locks *l, struct rf_guard *g, uint32_t cl
 		return;
 	log_guard_failure(l, g, r->text);
 	l->counters.failures += !(g->work & RF_GUARD_SETTLE);
-	g->is_error_seen = g->work & RF_GUARD_SETTLE;
+	g->is_error_seen = g->work & RF_GUARD_SETTLE && r->error == EREMOTEIO;
 	rf_control_send_row(c, client, &row, sizeof(row));
-	rf_control_finish_request(c, client, RF_EXIT_IO, "%s Check the device and its paths.%s",
-				  r->text,
-				  g->is_error_seen ? " Buffered writes may be lost." : "");
+	rf_control_finish_request(
+		c, client, RF_EXIT_IO, "%s%s%s", r->text,
+		r->error == EREMOTEIO ? " Check the device and its paths." : "",
+		g->work & RF_GUARD_SETTLE ? " Buffered writes may be lost." : "");
 }
 
 /* The kernel discards a page whose write has failed, so the next attempt can succeed. */
@@ -141,6 +142,8 @@ static void on_guard_reply(struct rf_locks *l, struct rf_guard *g,
 			l->guards.ordered_ns = 0;
 		return;
 	}
+	if (r->error == ENOTSUP && g->started_ns)
+		log_guard_failure(l, g, r->text);
 	if (g->work & RF_GUARD_CHECK_JOB)
 		g->job_pid = r->pid;
 	if (g->client && g->work & RF_GUARD_START_JOB)

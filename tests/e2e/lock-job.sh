@@ -73,6 +73,19 @@ expect_worker_holds
 expect_release_after_worker
 rm "$guards/filler"
 
+say "A guard that cannot create its files reports the cause."
+expect_exit 0 tool 1 lock pool0 job true
+must 10 "the guards have exited" eval '! print_guards'
+expect_exit 1 touch "$guards"/filler{1..64}
+expect_exit 74 "${lock[@]}" pool0 job true
+expect_output 'node1.sock.guards: Failed to create a file: No space left on device'
+expect_exit 75 "${lock[@]}" --no-flush pool0 job true
+expect_output 'node1.sock.guards: Failed to create a file: No space left on device'
+rm "$guards"/filler1
+expect_exit 75 "${lock[@]}" pool0 job true
+expect_output 'not started.*node1.sock.guards: Failed to create a file'
+rm "$guards"/filler*
+
 say "The daemon creates the group for a container that hides the hierarchy, or has it read-only."
 for how in 'umount -l "$0"' 'mount -t tmpfs none "$0"' 'mount -o remount,bind,ro "$0"'; do
 	leave_worker unshare --mount --cgroup sh -c "$how"' && exec "$@"' "$hierarchy"
