@@ -142,7 +142,7 @@ static void on_guard_reply(struct rf_locks *l, struct rf_guard *g,
 			l->guards.ordered_ns = 0;
 		return;
 	}
-	if (r->error == ENOTSUP && g->started_ns)
+	if (r->error == ENOTSUP && g->is_new && !g->pid)
 		log_guard_failure(l, g, r->text);
 	if (g->work & RF_GUARD_CHECK_JOB)
 		g->job_pid = r->pid;

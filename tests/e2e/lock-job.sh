@@ -106,6 +106,18 @@ expect_exit 0 tool 1 resign pool0
 must 10 "the worker has ended" lab_has_exited "$WORKER"
 must 30 "node 1 rejoins" lab_is_in_pool 1
 
+say "A hung helper that has a request of an ended session does not prevent a rejoin."
+expect_exit 0 tool 1 lock pool0 job true
+forker=$(pgrep --exact --parent "${LAB_DAEMON[1]}" ringfence-locks)
+LAB_PIDS+=("$forker")
+lab_suspend_process "$forker"
+"${lock[@]}" pool0 job true &
+must 30 "the helper has the request" grep -qs '^scm_fds: [1-9]' "/proc/$forker/fdinfo/"*
+kill -KILL $!
+must 30 "the helper is killed" eval "! grep -qs '^State:.T' /proc/$forker/status"
+expect_exit 0 tool 1 resign pool0
+must 30 "node 1 rejoins" lab_is_in_pool 1
+
 say "The supervisor is named after the tool has exited."
 mkfifo "$LAB/go"
 expect_exit 0 "${inside[@]}" "${lock[@]}" pool0 job -c "read line <$LAB/go >/dev/null 2>&1 &"
