@@ -397,6 +397,25 @@ static uint32_t get_job_flags(const struct rf_locks *l, uint32_t slot)
 	       (rf_locks_get_epoch(l) ? 0 : RF_GUARD_LOST);
 }
 
+/*
+ * Kills a guard that does not answer, so that a new one repeats its work. No program awaits its
+ * write errors any longer. This happens once, because a long writeback looks the same.
+ */
+static void replace_hung_guard(const struct rf_locks *l, struct rf_guard *g)
+{
+	const uint64_t settle_ms =
+		(uint64_t)get_pool_config(l)->devices * l->area->area.super.timing.inflight_ms;
+
+	if (!g->work || !g->pid || g->was_killed ||
+	    rf_loop_clock_ns() - g->busy_ns < START_NS + settle_ms * RF_MS_NS)
+		return;
+	rf_log(RF_LOG_WARNING,
+	       "pool %s: The process " RF_GUARD_NAME " (%u) has not replied, and is replaced.",
+	       l->name, g->pid);
+	kill((pid_t)g->pid, SIGKILL);
+	g->was_killed = true;
+}
+
 bool rf_guards_may_close(struct rf_locks *l, uint32_t slot)
 {
 	const struct rf_lock_owners *t = l->arbiter.owners;
@@ -414,6 +433,7 @@ bool rf_guards_may_close(struct rf_locks *l, uint32_t slot)
 		work = RF_GUARD_SETTLE;
 	else
 		return true;
+	replace_hung_guard(l, g);
 	/* The reply to an earlier request would not cover the program's last writes. */
 	g->is_closing |= start_guard_work(l, g, work, true, -1);
 	return false;

@@ -40,15 +40,20 @@ kill "${clients[@]}" 2>/dev/null
 await_cause null
 expect_exit 0 tool 1 lock -n "$LAB_POOL" free -- true
 
-say "The writeback for a killed holder hangs."
-client_start killed 1
-client_expect killed "set written $EXCLUSIVE $BUFFERED"
-guard=$(pgrep --newest --exact --ns "${LAB_DAEMON[1]}" --nslist net ringfence-cache)
+find_guard() { pgrep --newest --exact --ns "${LAB_DAEMON[1]}" --nslist net ringfence-cache; }
+
+say "The writeback for a holder hangs."
+client_start holder 1
+client_expect holder "set written $EXCLUSIVE $BUFFERED"
+guard=$(find_guard)
 kill -STOP "$guard"
-client_kill killed
+client_send holder "set written 0"
 await_cause '"locks-blocked"'
-kill -CONT "$guard"
+
+say "The hung guard is replaced when the holder has exited."
+client_kill holder
 expect_exit 0 tool 2 lock -w 60 "$LAB_POOL" written -- true
+expect "the log names the guard" lab_has_logged 1 "ringfence-cache .$guard. has not replied"
 await_cause null
 
 say "Node 1 loses the LUN while its path monitor hangs."
