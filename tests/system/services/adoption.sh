@@ -115,6 +115,13 @@ related_units() {
 	run "$HOST" 0 'also starts other.service, which does not move' setup service data --mount /srv/data --unit main --local --dry-run
 	expect_output 'starts argument.service, so argument.service runs only on the leader'
 	expect_output 'starts variable.service, so variable.service runs only on the leader'
+	expect_output 'ringfence watches:'
+	expect_output 'that /srv/data stays mounted and usable'
+	# Like `compose up -d`, this unit leaves nothing to watch.
+	expect_exit 0 on "$HOST" sh -ec 'cd /run/systemd/system
+		printf "%s\n" [Service] Type=oneshot RemainAfterExit=yes "ExecStart=/bin/echo begin" >detached.service
+		systemctl daemon-reload'
+	run "$HOST" 64 'leaves no process to watch. Add --check-port' setup service data --mount /srv/data --unit detached --local --dry-run
 }
 
 # The leadership moves during the copy. No host may then serve the filesystem.
