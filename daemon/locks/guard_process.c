@@ -131,6 +131,15 @@ static void check_job(struct guard *g, const struct rf_guard_request *q,
 		rf_guard_job_stop(&g->job, q->flags & RF_GUARD_LOST);
 }
 
+/* The daemon may be of another release, so the packet must contain the paths that it counts. */
+static bool is_request_complete(const struct rf_guard_request *q, ssize_t bytes)
+{
+	const size_t head = offsetof(struct rf_guard_request, device);
+
+	return bytes >= (ssize_t)head &&
+	       (size_t)bytes >= head + (size_t)q->devices * sizeof(*q->device);
+}
+
 static void serve_daemon(struct guard *g)
 {
 	static struct rf_guard_request q;
@@ -141,7 +150,9 @@ static void serve_daemon(struct guard *g)
 	/* ECONNRESET precedes the packets that the daemon has sent before it closed. */
 	if (bytes < 0 && (errno == EAGAIN || errno == ECONNRESET))
 		return;
-	if (bytes <= 0) {
+	if (!is_request_complete(&q, bytes)) {
+		if (parent >= 0)
+			close(parent);
 		set_daemon(g, -1);
 		return;
 	}
