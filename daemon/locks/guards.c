@@ -334,6 +334,7 @@ bool rf_guards_sync(void *locks, uint32_t client, unsigned sync)
 
 	if (!s || g->is_closing)
 		return !s;
+	/* An unlock also waits until the control group is empty (rule LOCK_JOB). */
 	if (sync & RF_SYNC_SETTLE && s->flags & RF_SESSION_JOB)
 		work |= RF_GUARD_CHECK_JOB;
 	if (sync & RF_SYNC_SETTLE && (s->flags || w->flags & RF_CTL_KILLED) &&

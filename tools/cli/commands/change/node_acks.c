@@ -315,7 +315,7 @@ int node_acks_await_complete(struct change *c)
 /*
  * A daemon without the flag RF_CHANGE_RUNNING completes a change only after the in-flight time,
  * and so does an offline change. Its flag RF_CHANGE_SETTLED proves nothing beside other
- * daemons, because it sets that flag at once if it starts after the change.
+ * daemons, because it sets that flag at once if it starts after the change (rule OLD_SPACE).
  */
 static bool do_slots_show_busy_area(void)
 {
