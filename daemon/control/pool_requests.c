@@ -77,7 +77,7 @@ static const char *parse_lock_arg(const struct rf_control *c, size_t bytes,
 {
 	const bool is_listing = c->request.q.verb == RF_CTL_HOLDERS;
 	const uint32_t flags =
-		RF_CTL_LOCK_WAIT | (is_listing ? RF_CTL_LOCK_LOCAL
+		RF_CTL_LOCK_WAIT | (is_listing ? RF_CTL_LOCK_LOCAL | RF_CTL_LOCK_PROCESSES
 					       : RF_CTL_LOCK_PERSISTENT | RF_CTL_LOCK_ORPHAN |
 							 RF_CTL_LOCK_GUARDED);
 

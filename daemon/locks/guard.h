@@ -18,6 +18,8 @@
 
 #define RF_GUARD_NAME "ringfence-cache"
 #define RF_GUARD_PATH_BYTES 256u
+/* A guard repeats its greeting at this interval while it works on a request. */
+#define RF_GUARD_HEARTBEAT_S 1
 
 /* The first packet to a new guard. It carries the guard's end of the connection. */
 struct rf_guard_identity {
@@ -54,7 +56,7 @@ struct rf_guard_request {
 };
 
 struct rf_guard_reply {
-	uint32_t is_greeting; /* The packet opens a connection, and answers no request. */
+	uint32_t is_greeting; /* The packet only shows that the guard runs. */
 	uint32_t error;       /* 0, or EBUSY, EREMOTEIO or ENOTSUP for a failed step. */
 	uint32_t pid; /* The guard in a greeting, and a process of the job after EBUSY. */
 	char text[RF_CTL_TEXT_BYTES];

@@ -150,8 +150,11 @@ static bool serve_all_luns(struct rf_guard_luns *g, const struct rf_guard_reques
 static bool update_watches(struct rf_guard_luns *g, const struct rf_guard_request *q,
 			   char text[RF_CTL_TEXT_BYTES])
 {
+	/* The successor of a guard cannot know which of the logged errors precede the session.
+	 */
 	if (g->logged_errors < 0)
-		g->logged_errors = lseek(g->error_log, 0, SEEK_END);
+		g->logged_errors =
+			q->flags & RF_GUARD_BUFFERED ? 0 : lseek(g->error_log, 0, SEEK_END);
 	for (size_t i = 0; i < g->watches; i++)
 		g->watch[i].is_current = false;
 	if (!serve_all_luns(g, q, RF_GUARD_WATCH, text))

@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "daemon/lib/format/timing.h"
@@ -25,7 +26,8 @@ struct guard {
 	struct rf_guard_identity id;
 	struct sockaddr_un address;
 	int listen;
-	int daemon;        /* The connection to the daemon, or -1. */
+	_Atomic int daemon; /* The connection to the daemon, or -1. */
+	timer_t heartbeat;
 	uint64_t alone_ns; /* The time at which that connection was closed. */
 	int sessions;      /* The file RF_CTL_SESSIONS_SUFFIX, or -1. */
 	struct rf_guard_job job;
@@ -60,10 +62,26 @@ static void set_session_byte(const struct guard *g, short type)
 			      .l_len = 1});
 }
 
-static void set_daemon(struct guard *g, int fd)
+/* The timer calls this function in another thread, which runs while the guard waits for I/O. */
+static void send_greeting(union sigval guard)
 {
 	const struct rf_guard_reply greeting = {.is_greeting = true, .pid = (uint32_t)getpid()};
 
+	rf_packet_try_send(((struct guard *)guard.sival_ptr)->daemon, &greeting,
+			   sizeof(greeting));
+}
+
+/* An interval of 0 stops the heartbeat. */
+static void set_heartbeat(const struct guard *g, time_t seconds)
+{
+	timer_settime(
+		g->heartbeat, 0,
+		&(struct itimerspec){.it_interval.tv_sec = seconds, .it_value.tv_sec = seconds},
+		NULL);
+}
+
+static void set_daemon(struct guard *g, int fd)
+{
 	if (g->daemon >= 0)
 		close(g->daemon);
 	g->daemon = fd;
@@ -71,7 +89,7 @@ static void set_daemon(struct guard *g, int fd)
 	if (fd < 0)
 		return;
 	set_session_byte(g, F_UNLCK);
-	rf_packet_try_send(fd, &greeting, sizeof(greeting));
+	send_greeting((union sigval){.sival_ptr = g});
 }
 
 [[noreturn]] static void exit_guard(struct guard *g)
@@ -158,6 +176,7 @@ static void serve_daemon(struct guard *g)
 	}
 	if (q.flags & RF_GUARD_EXIT)
 		exit_guard(g);
+	set_heartbeat(g, RF_GUARD_HEARTBEAT_S);
 	if (q.flags & RF_GUARD_START_JOB)
 		group = start_job(g, &q, parent, &r);
 	if (q.flags & RF_GUARD_CHECK_JOB)
@@ -166,6 +185,7 @@ static void serve_daemon(struct guard *g)
 		*g->luns.write_error = 0;
 	if (!r.error && !rf_guard_luns_serve(&g->luns, &q, r.text))
 		r.error = EREMOTEIO;
+	set_heartbeat(g, 0);
 	rf_packet_send(g->daemon, &r, sizeof(r), &group, group >= 0);
 	if (parent >= 0)
 		close(parent);
@@ -234,24 +254,39 @@ static void close_standard_streams(void)
 }
 
 /* Fails the first request, so that the cause is reported. The next request gets a new guard. */
-[[noreturn]] static void reject_request(const struct guard *g, int connection, int error)
+[[noreturn]] static void reject_request(int connection, const struct rf_guard_reply *r)
 {
-	struct rf_guard_reply r = {0};
 	uint32_t flags;
 
-	report_file_error(g, error, &r);
 	poll(&(struct pollfd){.fd = connection, .events = POLLIN}, 1, -1);
 	if (recv(connection, &flags, sizeof(flags), 0) > 0)
-		rf_packet_try_send(connection, &r, sizeof(r));
+		rf_packet_try_send(connection, r, sizeof(*r));
 	_exit(1);
 }
 
 [[noreturn]] static void run_guard(const struct rf_guard_identity *id, int connection)
 {
 	struct guard g = {.id = *id, .daemon = -1};
+	struct sigevent heartbeat = {.sigev_notify = SIGEV_THREAD,
+				     .sigev_notify_function = send_greeting,
+				     .sigev_value.sival_ptr = &g};
+	struct rf_guard_reply r = {};
 
-	if (!open_guard_files(&g))
-		reject_request(&g, connection, errno);
+	/* If the daemon has closed the connection, another guard may have the address by now.
+	 */
+	if (poll(&(struct pollfd){.fd = connection}, 1, 0))
+		_exit(0);
+	if (timer_create(CLOCK_MONOTONIC, &heartbeat, &g.heartbeat)) {
+		r.error = ENOTSUP;
+		snprintf(r.text, sizeof(r.text),
+			 RF_GUARD_NAME
+			 ": Failed to create a thread: %.30s. Check the limit of tasks.",
+			 rf_error_text(errno));
+	} else if (!open_guard_files(&g)) {
+		report_file_error(&g, errno, &r);
+	}
+	if (r.error)
+		reject_request(connection, &r);
 	set_daemon(&g, connection);
 	for (;;) {
 		struct pollfd fds[] = {{.fd = g.daemon, .events = POLLIN},

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "daemon/lib/format/timing.h"
@@ -20,6 +21,9 @@
 #define RETRY_NS (100 * RF_MS_NS)
 /* The helper that forks the guards is replaced if a guard has not started after this time. */
 #define START_NS (5000 * RF_MS_NS)
+/* A guard is replaced after this many checks without a heartbeat. Time would also count a pause
+ * of the host. */
+#define SILENT_CHECKS_MAX (10 * RF_GUARD_HEARTBEAT_S * 1000 * RF_MS_NS / RETRY_NS)
 
 static_assert(RF_GUARD_PATH_BYTES >= RF_CONFIG_PATH_BYTES, "a request holds each path");
 
@@ -95,7 +99,7 @@ static void disconnect_guard(struct rf_locks *l, struct rf_guard *g)
 		finish_job_request(l, g->client - 1, EBUSY, -1,
 				   "The process " RF_GUARD_NAME " has exited. Try again.");
 	g->fd = -1;
-	g->pid = g->work = g->client = 0;
+	g->pid = g->work = g->client = g->silent_checks = 0;
 	if (!g->is_closing)
 		set_guard_busy(l, g, false);
 }
@@ -136,10 +140,11 @@ static void finish_closing_work(struct rf_locks *l, struct rf_guard *g,
 static void on_guard_reply(struct rf_locks *l, struct rf_guard *g,
 			   const struct rf_guard_reply *r, int fd)
 {
+	g->silent_checks = 0;
 	if (r->is_greeting) {
-		g->pid = r->pid;
-		if (g->is_new)
+		if (g->is_new && !g->pid)
 			l->guards.ordered_ns = 0;
+		g->pid = r->pid;
 		return;
 	}
 	if (r->error == ENOTSUP && g->is_new && !g->pid)
@@ -269,6 +274,7 @@ static bool start_guard_work(struct rf_locks *l, struct rf_guard *g, uint32_t wo
 		g->work = work;
 		g->is_error_seen = false;
 		set_guard_busy(l, g, true);
+		schedule_guard_check(l);
 		return true;
 	}
 	snprintf(text, sizeof(text), "Failed to start the process " RF_GUARD_NAME ": %s.",
@@ -302,10 +308,45 @@ void rf_guards_check(struct rf_locks *l)
 		schedule_guard_check(l);
 }
 
+/*
+ * Kills a guard that has no heartbeat, so that a new one repeats its work. A guard of an
+ * earlier daemon may never have greeted, but the socket names the process that listens
+ * (unix(7)).
+ */
+static void replace_hung_guard(struct rf_locks *l, struct rf_guard *g)
+{
+	struct ucred peer = {.pid = (pid_t)g->pid};
+
+	if (!g->is_new)
+		getsockopt(g->fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)});
+	rf_log(RF_LOG_WARNING,
+	       "pool %s: The process " RF_GUARD_NAME
+	       " of process %u does not run, and is replaced.",
+	       l->name, get_guard_session(l, g)->pid);
+	g->silent_checks = 0;
+	if (peer.pid > 0) {
+		kill(peer.pid, SIGKILL);
+	} else {
+		disconnect_guard(l, g);
+		retry_later(l, g);
+		rf_locks_wake(l);
+	}
+}
+
 static void on_guard_timer(struct rf_timer *timer, uint64_t now_ns)
 {
+	struct rf_locks *l = timer->owner;
+
 	(void)now_ns;
-	rf_guards_check(timer->owner);
+	for (struct rf_guard *g = l->guards.guard; g < l->guards.guard + RF_CONTROL_SLOTS;
+	     g++) {
+		if (!g->work)
+			continue;
+		if (++g->silent_checks >= SILENT_CHECKS_MAX)
+			replace_hung_guard(l, g);
+		schedule_guard_check(l);
+	}
+	rf_guards_check(l);
 }
 
 void rf_guards_init(struct rf_locks *l)
@@ -337,7 +378,7 @@ bool rf_guards_sync(void *locks, uint32_t client, unsigned sync)
 	/* An unlock also waits until the control group is empty (rule LOCK_JOB). */
 	if (sync & RF_SYNC_SETTLE && s->flags & RF_SESSION_JOB)
 		work |= RF_GUARD_CHECK_JOB;
-	if (sync & RF_SYNC_SETTLE && (s->flags || w->flags & RF_CTL_KILLED) &&
+	if (sync & RF_SYNC_SETTLE && (s->flags || w->flags & RF_CTL_AWAIT_WRITES) &&
 	    get_pool_config(l)->devices)
 		work |= RF_GUARD_SETTLE;
 	if (sync & RF_SYNC_PREPARE && get_pool_config(l)->devices)
@@ -347,7 +388,7 @@ bool rf_guards_sync(void *locks, uint32_t client, unsigned sync)
 	if (work & RF_GUARD_DROP && !s->flags &&
 	    !rf_owners_has_locks(l->arbiter.owners, (uint32_t)(g - l->guards.guard), true))
 		work |= RF_GUARD_FIRST_LOCK;
-	if (work && !start_guard_work(l, g, work, w->flags & RF_CTL_KILLED, -1))
+	if (work && !start_guard_work(l, g, work, w->flags & RF_CTL_AWAIT_WRITES, -1))
 		return false;
 	if (work)
 		g->client = client + 1;
@@ -398,25 +439,6 @@ static uint32_t get_job_flags(const struct rf_locks *l, uint32_t slot)
 	       (rf_locks_get_epoch(l) ? 0 : RF_GUARD_LOST);
 }
 
-/*
- * Kills a guard that does not answer, so that a new one repeats its work. No program awaits its
- * write errors any longer. This happens once, because a long writeback looks the same.
- */
-static void replace_hung_guard(const struct rf_locks *l, struct rf_guard *g)
-{
-	const uint64_t settle_ms =
-		(uint64_t)get_pool_config(l)->devices * l->area->area.super.timing.inflight_ms;
-
-	if (!g->work || !g->pid || g->was_killed ||
-	    rf_loop_clock_ns() - g->busy_ns < START_NS + settle_ms * RF_MS_NS)
-		return;
-	rf_log(RF_LOG_WARNING,
-	       "pool %s: The process " RF_GUARD_NAME " (%u) has not replied, and is replaced.",
-	       l->name, g->pid);
-	kill((pid_t)g->pid, SIGKILL);
-	g->was_killed = true;
-}
-
 bool rf_guards_may_close(struct rf_locks *l, uint32_t slot)
 {
 	const struct rf_lock_owners *t = l->arbiter.owners;
@@ -434,7 +456,6 @@ bool rf_guards_may_close(struct rf_locks *l, uint32_t slot)
 		work = RF_GUARD_SETTLE;
 	else
 		return true;
-	replace_hung_guard(l, g);
 	/* The reply to an earlier request would not cover the program's last writes. */
 	g->is_closing |= start_guard_work(l, g, work, true, -1);
 	return false;

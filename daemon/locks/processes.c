@@ -76,7 +76,7 @@ static bool describe_process(const struct rf_locks *l, uint32_t cursor,
 void rf_processes_list(const struct rf_locks *l, uint32_t client,
 		       const struct rf_ctl_lock_arg *query)
 {
-	const bool lists_all = query->flags & RF_CTL_LOCK_WAIT;
+	const bool lists_all = query->flags & RF_CTL_LOCK_PROCESSES;
 	const uint32_t end = lists_all ? CURSOR_END : l->arbiter.owners->end;
 	uint32_t i = query->cursor;
 

@@ -21,10 +21,12 @@ struct rf_guards {
 		bool is_closing;  /* The session's program has exited, and its last work has
 				     begun. */
 		uint32_t closing_done; /* The steps of that work that have succeeded. */
-		bool is_error_seen, has_logged, was_replaced, was_killed;
-		bool is_new;       /* The forker was asked for this guard. */
-		uint64_t busy_ns;  /* The first attempt of unfinished work; 0 = none. */
-		uint64_t retry_ns; /* The earliest time of the next request. */
+		bool is_error_seen, has_logged, was_replaced;
+		uint32_t silent_checks; /* Counts the checks since its last packet, while it has
+					   work. */
+		bool is_new;            /* The forker was asked for this guard. */
+		uint64_t busy_ns;       /* The first attempt of unfinished work; 0 = none. */
+		uint64_t retry_ns;      /* The earliest time of the next request. */
 	} guard[RF_CONTROL_SLOTS];
 	struct rf_helper forker;
 	/* The first order to the forker since a new guard greeted; 0 = none. It outlives its

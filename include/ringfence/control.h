@@ -252,13 +252,15 @@ struct rf_ctl_work_arg {
  * row, the host has requested the mode, and its record does not show the result yet.
  */
 #define RF_CTL_LOCK_WAIT 0x4u
-/*
- * HOLDERS lists the sessions and orphans of this host. Together with RF_CTL_LOCK_WAIT, it also
- * lists the waiters and the sessions that delay a rejoin, and each row has an rf_ctl_state.
- */
+/* HOLDERS lists the sessions and orphans of this host. */
 #define RF_CTL_LOCK_LOCAL 0x8u
 /* The client leaves the page cache to the daemon. Release 0.4.0 rejects such a request. */
 #define RF_CTL_LOCK_GUARDED 0x10u
+/*
+ * With RF_CTL_LOCK_LOCAL, HOLDERS also lists the waiters and the sessions that delay a rejoin,
+ * and each row has an rf_ctl_state.
+ */
+#define RF_CTL_LOCK_PROCESSES 0x20u
 
 /* Describes what a process does with a lock. It is stored in the flags of a HOLDER row. */
 enum rf_ctl_state {
@@ -291,7 +293,8 @@ enum rf_ctl_state {
  * RF_CTL_PROBED. The daemon confirms that in a RESULT row with ENOTCONN.
  */
 #define RF_CTL_DETACHABLE 0x4u
-#define RF_CTL_KILLED 0x8u /* A signal has ended a process that wrote under the lock. */
+/* A process may have left writes in flight, for example because a signal has ended it. */
+#define RF_CTL_AWAIT_WRITES 0x8u
 
 struct rf_ctl_lock_arg {
 	__u64 session;

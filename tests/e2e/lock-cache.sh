@@ -86,7 +86,14 @@ expect_output "${lun[1]}: Failed to flush the page cache"
 
 say "A failed writeback is reported even if another program has received the error."
 expect_exit 74 tool 1 lock pool0 data -c "${put[*]} ${lun[1]} lost; ! sync ${lun[1]}"
-say "That also holds after a restart of the daemon, and for a partition."
+say "The successor of a killed guard reports an error that another guard has received."
+hold_lock_with_stopped_guard 1 other "$LAB/go"
+expect_exit 74 tool 1 lock pool0 data "${put[@]}" "${lun[1]}" lost
+kill -KILL "$GUARD"
+must 30 "the guard is replaced" lab_has_logged 1 'gets a new ringfence-cache'
+echo >"$LAB/go"
+expect_holder_exit 74
+say "The error also survives a restart of the daemon, and is reported for a partition."
 # After a failed unlock, the daemon releases the lock only when its own writeback has succeeded.
 client_expect a "set data $EXCLUSIVE $((BUFFERED | AWAIT))"
 "${put[@]}" "${lun[1]}" lost

@@ -49,10 +49,6 @@ expect_worker_holds() {
 	expect_exit 1 tool 2 lock -w 0.3 pool0 job true
 }
 
-print_guards() {
-	pgrep --exact --ns "${LAB_DAEMON[1]}" --nslist net ringfence-cache
-}
-
 expect_release_after_worker() {
 	kill -KILL "$WORKER"
 	expect_exit 0 tool 2 lock -w 30 pool0 job true
@@ -65,7 +61,7 @@ leave_worker
 expect_worker_holds
 restart_daemon USR2 1
 expect_worker_holds
-guard=$(print_guards)
+guard=$(print_guards 1)
 lab_kill_with_holder 1
 kill -KILL "$guard"
 lab_start_pool 1
@@ -75,7 +71,7 @@ rm "$guards/filler"
 
 say "A guard that cannot create its files reports the cause."
 expect_exit 0 tool 1 lock pool0 job true
-must 10 "the guards have exited" eval '! print_guards'
+must 10 "the guards have exited" eval '! print_guards 1'
 expect_exit 1 touch "$guards"/filler{1..64}
 expect_exit 74 "${lock[@]}" pool0 job true
 expect_output 'node1.sock.guards: Failed to create a file: No space left on device'
@@ -155,7 +151,7 @@ exec unshare --cgroup sh -c 'umount /sys/fs/cgroup && mount -nt cgroup2 -o "\$0"
 END
 LAB_UNDER="sh -e $LAB/enter-box" restart_daemon USR2 1
 leave_worker
-guard=$(print_guards)
+guard=$(print_guards 1)
 kill -KILL "$guard"
 must 30 "the guard is replaced" lab_has_logged_since 1 "$RESTART_LINE" 'gets a new ringfence-cache'
 expect_exit 1 tool 2 lock -w 1 pool0 job true

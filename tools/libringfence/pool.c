@@ -411,9 +411,9 @@ static int list_holders(const char *socket, const char *pool, const char *name, 
 	int rc = set_names(&c, pool, name, failure), count = 0;
 
 	for (bool has_more = true; !rc && has_more; has_more = c.lock.cursor != 0) {
-		c.until_ns =
-			rfl_deadline_after(flags & RF_CTL_LOCK_WAIT ? RF_CTL_REPLY_TIMEOUT_MS
-								    : HOLDERS_TIMEOUT_MS);
+		c.until_ns = rfl_deadline_after(flags & RF_CTL_LOCK_PROCESSES
+							? RF_CTL_REPLY_TIMEOUT_MS
+							: HOLDERS_TIMEOUT_MS);
 		rc = call_daemon(&c, failure);
 		c.lock.cursor = c.result.cursor;
 	}
@@ -439,7 +439,7 @@ int ringfence_pool_holders(const char *socket, const char *pool, const char *nam
 int rfl_pool_list_processes(const char *socket, const char *pool, const char *name,
 			    struct ringfence_holder **rows, struct ringfence_failure *failure)
 {
-	return list_holders(socket, pool, name, RF_CTL_LOCK_LOCAL | RF_CTL_LOCK_WAIT, rows,
+	return list_holders(socket, pool, name, RF_CTL_LOCK_LOCAL | RF_CTL_LOCK_PROCESSES, rows,
 			    failure);
 }
 
@@ -677,7 +677,7 @@ static int set_lock_mode(struct ringfence_pool *s, const char *name, enum ringfe
 		.request = {.verb = RF_CTL_LOCK,
 			    .node = (is_buffered ? RF_CTL_BUFFERED : 0) |
 				    (waits ? RF_CTL_PROBED : 0) |
-				    (s->was_killed ? RF_CTL_KILLED : 0),
+				    (s->awaits_writes ? RF_CTL_AWAIT_WRITES : 0),
 			    .epoch = s->lease->epoch},
 		.lock = {.session = s->lease->session,
 			 .mode = (uint16_t)mode,

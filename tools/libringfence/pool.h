@@ -19,10 +19,10 @@ struct ringfence_pool {
 	 * a lock is offered. `mutex` protects the next three fields.
 	 */
 	bool is_detached;
-	unsigned waiters; /* Counts the calls that can wait while the session is detached. */
-	unsigned pins;    /* Counts the calls that need the session or may have got a lock. */
-	unsigned forks;   /* Holds the process's count of forks from before the session. */
-	bool was_killed; /* A signal has ended a process that wrote under the session's lock. */
+	unsigned waiters;   /* Counts the calls that can wait while the session is detached. */
+	unsigned pins;      /* Counts the calls that need the session or may have got a lock. */
+	unsigned forks;     /* Holds the process's count of forks from before the session. */
+	bool awaits_writes; /* The next release has the flag RF_CTL_AWAIT_WRITES. */
 	/* Forked processes share this flag, because only one of them receives an event. */
 	_Atomic bool *is_lost;
 };

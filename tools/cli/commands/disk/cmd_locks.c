@@ -120,13 +120,18 @@ static struct json_object *add_local_processes(struct json_object *doc,
 {
 	struct control_status s = {0};
 	struct json_object *rows = NULL;
+	struct ringfence_failure failure = {};
 	struct rf_ctl_pool pool;
 
 	if (rfl_pool_identify(tool.socket, rf_super_origin(&set->area.super), &pool) &&
-	    (!only || only == pool.node) && lock_processes_add(&s, pool.name, wanted_name))
+	    (!only || only == pool.node) &&
+	    lock_processes_add(&s, pool.name, wanted_name, &failure))
 		json_lock_processes(rows = out_array(doc, "processes"), &s);
 	else
 		out_null(doc, "processes");
+	if (*failure.text)
+		note("%s: Failed to list the processes of this host. %s", pool.name,
+		     failure.text);
 	free(s.lock_process);
 	return rows;
 }

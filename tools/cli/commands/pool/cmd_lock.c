@@ -162,7 +162,7 @@ static const char *release_lock(void *lock, bool was_killed)
 
 	/* Without a job and the page cache, only this flag makes the daemon await the writes.
 	 */
-	h->session->was_killed = was_killed || (closes && skips_flush);
+	h->session->awaits_writes = was_killed || (closes && skips_flush);
 	do
 		rc = ringfence_unlock(h->session, h->name, UNLOCK_TIMEOUT_MS, &h->failure);
 	while (needs_result && (rc == -ETIMEDOUT || rc == -ECONNREFUSED || rc == -EBUSY) &&

@@ -356,7 +356,7 @@ static int collect_status(struct control_status *s)
 		add_standby_reports(s, &s->service[i]);
 	for (unsigned i = 0; !rc && (tool.json || !check) && i < s->volumes; i++)
 		if (s->volume[i].is_pool)
-			lock_processes_add(s, s->volume[i].name, NULL);
+			lock_processes_add(s, s->volume[i].name, NULL, NULL);
 	return rc;
 }
 

@@ -57,23 +57,23 @@ static void add_lock_process(struct control_status *s, const char *pool,
 	read_process_name(p);
 }
 
-bool lock_processes_add(struct control_status *s, const char *pool, const char *name)
+bool lock_processes_add(struct control_status *s, const char *pool, const char *name,
+			struct ringfence_failure *failure)
 {
 	struct ringfence_holder *rows = NULL;
-	const int count = rfl_pool_list_processes(tool.socket, pool, name, &rows, NULL);
-	void *grown =
-		count < 0 ? NULL
-			  : reallocarray(s->lock_process, s->lock_processes + (size_t)count + 1,
-					 sizeof(*s->lock_process));
+	const int count = rfl_pool_list_processes(tool.socket, pool, name, &rows, failure);
 
-	if (grown)
-		s->lock_process = grown;
-	for (unsigned k = 0; grown && k < RF_CTL_STATE_COUNT; k++)
+	if (count < 0)
+		return false;
+	s->lock_process =
+		check_alloc(reallocarray(s->lock_process, s->lock_processes + (size_t)count + 1,
+					 sizeof(*s->lock_process)));
+	for (unsigned k = 0; k < RF_CTL_STATE_COUNT; k++)
 		for (int i = 0; i < count; i++)
 			if (rows[i].flags >> RF_CTL_STATE_SHIFT == process_states[k].state)
 				add_lock_process(s, pool, &rows[i], process_states[k].name);
 	free(rows);
-	return grown;
+	return true;
 }
 
 void lock_processes_print(struct json_object *rows, bool shows_pool, unsigned limit)
