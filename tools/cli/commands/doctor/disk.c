@@ -576,17 +576,30 @@ static void check_additional_devices(const struct rf_config *c,
 		doctor_report(DOCTOR_FAIL, "volume", v->name, NULL, "%s", err);
 }
 
+const struct rf_volume_desc *doctor_find_volume(struct doctor *d,
+						const struct rf_config_volume *v,
+						uint32_t *number)
+{
+	struct rf_volume_table *table = &d->area[v->area].volumes;
+	char name[RF_NAME_BYTES];
+
+	return rf_volume_table_find(table, &d->area[v->area].set.area,
+				    rf_config_record_name(&d->config, v, name), number)
+		       ? NULL
+		       : &table->desc[*number];
+}
+
 void doctor_check_volumes(struct doctor *d)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		const struct rf_config_volume *v = &d->config.volume[i];
-		struct rf_volume_desc desc;
+		const struct rf_volume_desc *desc;
 		uint32_t number;
 
 		if (!d->area[v->area].is_usable)
 			continue;
-		if (!disk_set_find_configured(&d->area[v->area].set, &d->config, v, &desc,
-					      &number))
+		desc = doctor_find_volume(d, v, &number);
+		if (!desc)
 			doctor_report(
 				DOCTOR_FAIL, "volume", v->name,
 				"Check the volume name in the configuration. `ringfence dump` "
@@ -594,7 +607,7 @@ void doctor_check_volumes(struct doctor *d)
 				"The quorum area on %s has no readable volume with this name.",
 				d->area[v->area].set.disk[0].path);
 		else
-			check_data_device(&d->config, v, &desc);
+			check_data_device(&d->config, v, desc);
 		check_additional_devices(&d->config, v);
 		if (v->is_pool && !rf_config_find_fence(v, RF_CAP_ENFORCES))
 			doctor_report(DOCTOR_WARN, "fence", v->name,

@@ -8,6 +8,7 @@
 #ifndef RF_TOOLS_CLI_COMMANDS_DOCTOR_DOCTOR_H
 #define RF_TOOLS_CLI_COMMANDS_DOCTOR_DOCTOR_H
 
+#include "daemon/lib/area/volume_table.h"
 #include "daemon/lib/config/config.h"
 #include "tools/common/control_client.h"
 #include "tools/cli/lib/checks/report.h"
@@ -28,8 +29,14 @@ struct doctor {
 		 */
 		bool is_usable;
 		struct disk_set set;
+		struct rf_volume_table volumes;
 	} area[RF_AREAS_MAX];
 };
+
+/* Returns the descriptor of a configured volume or host lease, or NULL. Stores its number. */
+const struct rf_volume_desc *doctor_find_volume(struct doctor *d,
+						const struct rf_config_volume *v,
+						uint32_t *number);
 
 /* Repeats the array test on an empty LUN, and stores the results on all hosts. */
 int doctor_test_array(const struct rf_config *config, const char *device);

@@ -6,6 +6,7 @@
  *   over. The kernel's I/O timeouts must therefore be shorter than the time that the other
  *   nodes wait.
  */
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -15,29 +16,33 @@
 #include "tools/cli/lib/fence/mailbox.h"
 #include "ringfence/flight.h"
 #include "tools/cli/lib/disk/worker.h"
+#include "tools/common/tool.h"
 
 struct host_fence {
 	uint32_t node, fenced;
 	char name[RF_HOST_BYTES];
 };
 
-/*
- * Finds out which type of fence each cluster member uses for a volume, by reading the nodes'
- * heartbeat records (slots) on the quorum disks. Returns the number of entries stored in
- * `host`.
- */
-static unsigned read_host_fences(const struct disk_set *set, uint32_t volume,
+/* Reads the slots of all nodes. An unreadable slot does not have the state RF_SLOT_JOINED. */
+static void read_all_slots(const struct disk_set *set, struct rf_slot *slot)
+{
+	for (uint32_t i = 1; i <= set->area.super.id.nodes; i++)
+		if (!mailbox_read_slot(set, i, &slot[i]))
+			slot[i].state = RF_SLOT_FREE;
+}
+
+/* Lists the type of fence that each member uses for a volume. Returns the number of entries. */
+static unsigned list_host_fences(const struct rf_slot *slot, uint32_t volume,
 				 struct host_fence host[RF_NODES_MAX])
 {
-	struct rf_slot s;
 	unsigned n = 0;
 
-	for (uint32_t i = 1; i <= set->area.super.id.nodes; i++) {
-		if (!mailbox_read_slot(set, i, &s) || s.state != RF_SLOT_JOINED)
+	for (uint32_t i = 1; i <= RF_NODES_MAX; i++) {
+		if (slot[i].state != RF_SLOT_JOINED)
 			continue;
 		host[n].node = i;
-		host[n].fenced = rf_fence_kinds_get(&s.fenced, volume);
-		memcpy(host[n].name, s.host, sizeof(host[n].name));
+		host[n].fenced = rf_fence_kinds_get(&slot[i].fenced, volume);
+		memcpy(host[n].name, slot[i].host, sizeof(host[n].name));
 		n += rf_fence_has(host[n].fenced, RF_CAP_DECLARED);
 	}
 	return n;
@@ -60,10 +65,10 @@ static bool find_incompatible_fences(const struct host_fence *host, unsigned n,
 	return false;
 }
 
-static void compare_host_fences(const struct disk_set *set, const char *name, uint32_t volume)
+static void compare_host_fences(const struct rf_slot *slot, const char *name, uint32_t volume)
 {
 	static struct host_fence host[RF_NODES_MAX];
-	unsigned n = read_host_fences(set, volume, host), a, b;
+	unsigned n = list_host_fences(slot, volume, host), a, b;
 
 	for (unsigned i = 0; i < n; i++)
 		doctor_report(DOCTOR_PASS, "fence", name, NULL,
@@ -230,16 +235,20 @@ static bool has_only_gate_fence(const struct rf_config_volume *v)
 
 void doctor_check_fences(struct doctor *d)
 {
+	struct rf_slot(*slots)[RF_NODES_MAX + 1] =
+		check_alloc(calloc(RF_AREAS_MAX, sizeof(*slots)));
+
+	for (uint32_t a = 0; a < d->config.areas; a++)
+		if (d->area[a].is_usable)
+			read_all_slots(&d->area[a].set, slots[a]);
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		const struct rf_config_volume *v = &d->config.volume[i];
-		struct rf_volume_desc desc;
 		uint32_t number;
 
 		if (!d->area[v->area].is_usable)
 			continue;
-		if (disk_set_find_configured(&d->area[v->area].set, &d->config, v, &desc,
-					     &number))
-			compare_host_fences(&d->area[v->area].set, v->name, number);
+		if (doctor_find_volume(d, v, &number))
+			compare_host_fences(slots[v->area], v->name, number);
 		for (uint32_t k = 0; has_only_gate_fence(v) && k < v->devices; k++) {
 			const char *device = rf_config_device(&d->config, v, k);
 
@@ -247,4 +256,5 @@ void doctor_check_fences(struct doctor *d)
 			check_in_flight_time(v, device, &d->area[v->area].set.area.super);
 		}
 	}
+	free(slots);
 }

@@ -184,10 +184,9 @@ void doctor_check_reservations(struct doctor *d)
 		const struct rf_config_volume *v = &d->config.volume[i];
 		bool needed = rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE);
 		const struct disk_set *set = &d->area[v->area].set;
-		struct rf_volume_desc desc;
 		uint32_t number;
 		bool is_known = needed && d->area[v->area].is_usable &&
-				disk_set_find_configured(set, &d->config, v, &desc, &number);
+				doctor_find_volume(d, v, &number);
 
 		for (uint32_t k = 0; k < v->devices; k++) {
 			const char *device = rf_config_device(&d->config, v, k);
