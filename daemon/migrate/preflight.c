@@ -143,8 +143,10 @@ static void classify_change(const struct area_state *p, struct rf_redirect *r,
 	const struct rf_change_record *n = &r->record;
 	const uint8_t *own_area = p->area.super.id.area;
 
-	if (!rf_uuid_equal(s->new_area, n->to.area))
+	if (!rf_uuid_equal(s->new_area, n->to.area)) {
 		s->ack = RF_CONSENT_NONE;
+		s->stage = RF_PREFLIGHT_NONE;
+	}
 	memcpy(s->new_area, n->to.area, RF_UUID_BYTES);
 	if (!n->seq || rf_uuid_equal(n->to.area, own_area))
 		s->stage = RF_PREFLIGHT_NONE;
@@ -155,11 +157,14 @@ static void classify_change(const struct area_state *p, struct rf_redirect *r,
 				   : RF_PREFLIGHT_POPULATED;
 	else if (n->stage != RF_STAGE_DECIDED)
 		s->stage = RF_PREFLIGHT_PROPOSED;
+	/* A second trial would compete for the disks with the switch that the first one
+	 * started. */
 	else if (r->old_area.present &&
 		 rf_store_is_majority(&r->new_area.store, r->new_area.present) &&
-		 rf_switch_can_read_old_area(
-			 &r->old_area.store,
-			 rf_migrate_frozen_disks(&r->old_area.store, n->to.area), n->to.area))
+		 (s->stage == RF_PREFLIGHT_FROZEN ||
+		  rf_switch_can_read_old_area(
+			  &r->old_area.store,
+			  rf_migrate_frozen_disks(&r->old_area.store, n->to.area), n->to.area)))
 		s->stage = RF_PREFLIGHT_FROZEN;
 	else
 		s->stage = RF_PREFLIGHT_DECIDED;

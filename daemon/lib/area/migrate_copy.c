@@ -79,15 +79,21 @@ static const char *copy_node_mailbox(struct rf_area_copy *copy, uint32_t node)
 static void copy_history(struct rf_area_copy *copy, uint32_t volume)
 {
 	const struct rf_super *from = &copy->from->super, *to = copy->to;
+	const uint32_t entries = volume < from->volumes ? from->history : 0;
+	struct rf_store_scan scan;
 	union rf_decoded_record t;
 
+	rf_store_scan_begin(&scan, copy->from,
+			    entries ? rf_geo_history(from, volume, entries - 1) +
+					      from->id.stride_bytes
+				    : 0);
 	copy->history_of = volume + 1;
 	for (uint32_t i = 0; i < to->history; i++)
 		copy->history[i] = (struct rf_history){.seq = 1};
-	for (uint32_t i = 0; volume < from->volumes && i < from->history; i++) {
+	for (uint32_t i = 0; i < entries; i++) {
 		struct rf_history *entry;
 
-		rf_store_get(copy->from, (struct rf_record_id){RF_KIND_HISTORY, volume, i, 0},
+		rf_store_get(&scan.store, (struct rf_record_id){RF_KIND_HISTORY, volume, i, 0},
 			     &t);
 		entry = &copy->history[t.history.epoch % to->history];
 		if (t.history.epoch <= entry->epoch || t.history.owner > to->id.nodes)
@@ -96,6 +102,7 @@ static void copy_history(struct rf_area_copy *copy, uint32_t volume)
 			t.history.prev_owner = 0;
 		*entry = t.history;
 	}
+	rf_store_scan_end(&scan);
 }
 
 /* Releases the unused part of a state's buffer, because the copy holds one for each volume. */

@@ -83,21 +83,34 @@ uint32_t rf_migrate_frozen_disks(struct rf_store *from, const uint8_t *new_area_
 {
 	const struct rf_super *s = &from->super;
 	uint8_t *region = rf_store_alloc_buffer(rf_geo_region_bytes(s));
-	uint32_t not_frozen[RF_NODES_MAX + 1] = {0}, frozen = 0,
-					   all = (1u << s->disk_count) - 1;
+	uint32_t not_frozen[RF_NODES_MAX + 1] = {0}, frozen = 0;
+	const uint32_t all = (1u << s->disk_count) - 1;
+	/* Only the nodes in this range can still have a majority, so no other ballot is read.
+	 */
+	uint32_t first = 1, last = s->id.nodes;
 	struct rf_ballot b;
 
-	for (uint32_t v = 0; v < s->volumes; v++)
-		for (uint32_t d = 0; d < s->disk_count; d++) {
-			bool read = read_old_claim_region(from, d, v, region);
+	for (uint32_t v = 0; v < s->volumes && first <= last; v++) {
+		const size_t stride = s->id.stride_bytes;
 
-			for (uint32_t n = 1; n <= s->id.nodes; n++)
+		for (uint32_t d = 0; d < s->disk_count; d++) {
+			const bool read =
+				region && from->read(from, d, rf_geo_ballot(s, v, first),
+						     region + first * stride,
+						     (last - first + 1) * stride);
+
+			for (uint32_t n = first; n <= last; n++)
 				if (RF_RULE(AREA_FROZEN,
 					    !read || !is_frozen_for(&s->id, region, v, n,
 								    new_area_id, &b)))
 					not_frozen[n] |= 1u << d;
 		}
-	for (uint32_t n = 1; n <= s->id.nodes; n++)
+		while (first <= last && !rf_store_is_majority(from, all & ~not_frozen[first]))
+			first++;
+		while (first <= last && !rf_store_is_majority(from, all & ~not_frozen[last]))
+			last--;
+	}
+	for (uint32_t n = first; n <= last; n++)
 		if (rf_store_is_majority(from, all & ~not_frozen[n]))
 			frozen |= all & ~not_frozen[n];
 	free(region);
@@ -153,7 +166,7 @@ bool rf_migrate_read_volume(struct rf_store *from, uint32_t disks, const uint8_t
 	 * the volume's election records (epoch and ballots).
 	 */
 	size_t states_bytes = 2 * rf_geo_half_bytes(s) * s->id.nodes;
-	uint8_t *buf = rf_store_alloc_buffer(states_bytes);
+	uint8_t *buf = aligned_alloc(RF_STRIDE_MIN, states_bytes);
 	struct highest_epochs highest = {0};
 	uint32_t good = 0;
 

@@ -48,6 +48,28 @@ static inline size_t rf_store_record_bytes(const struct rf_store *s)
  */
 void *rf_store_alloc_buffer(size_t bytes);
 
+/*
+ * A read-only store for a scan of ascending records. It serves them from few large reads. After
+ * an error it reads each record alone, so that a bad sector affects only its own record.
+ */
+struct rf_store_scan {
+	struct rf_store store;
+	struct rf_store *lower;
+	uint64_t end; /* No large read goes beyond this offset. */
+	struct rf_scan_window {
+		uint8_t *data;
+		uint64_t at, bytes;
+		bool is_valid;
+	} window[RF_DISKS_MAX];
+};
+
+/* Prepares a scan that ends at the offset `end`, and returns its store. */
+struct rf_store *rf_store_scan_begin(struct rf_store_scan *scan, struct rf_store *lower,
+				     uint64_t end);
+/* Prepares a scan of all slots, and returns its store. */
+struct rf_store *rf_store_scan_slots(struct rf_store_scan *scan, struct rf_store *lower);
+void rf_store_scan_end(struct rf_store_scan *scan);
+
 enum rf_migrate_progress {
 	/* No node has migrated to the new area yet, so the area must not be used. */
 	RF_PROGRESS_COPIED,

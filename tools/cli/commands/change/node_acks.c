@@ -33,11 +33,13 @@ static struct slot_monitor monitor;
 
 static void update_slot_monitor(struct rf_area *disk_set)
 {
+	struct rf_store_scan scan;
 	union rf_decoded_record t;
 
+	rf_store_scan_slots(&scan, &disk_set->store);
 	for (uint32_t n = 1; n <= monitor.nodes; n++) {
-		if (!rf_store_get(&disk_set->store,
-				  (struct rf_record_id){RF_KIND_SLOT, 0, n, 0}, &t))
+		if (!rf_store_get(&scan.store, (struct rf_record_id){RF_KIND_SLOT, 0, n, 0},
+				  &t))
 			continue;
 		if (monitor.slot[n].state && t.seq > monitor.slot[n].seq &&
 		    !monitor.is_alive[n]) {
@@ -46,6 +48,7 @@ static void update_slot_monitor(struct rf_area *disk_set)
 		}
 		monitor.slot[n] = t.slot;
 	}
+	rf_store_scan_end(&scan);
 }
 
 static void start_slot_monitor(struct rf_area *disk_set)
