@@ -24,7 +24,7 @@ lab_conf_more() {
 #   LAB_FENCE     the fence (default: target)
 #   LAB_NETWORK   a line that replaces the multicast groups
 lab_conf() {
-	local i=$1 dev=${LAB_DEVICE[$1]:-${LAB_PATH_DEV[$1]:-$LAB_DATA}}
+	local i=$1 dev=${LAB_DEVICE[$1]:-${LAB_PATH_DEV[$1]:-$LAB_DATA}} next_device=$'\ndevice = '
 	cat <<-END
 		[cluster]
 		name = lab
@@ -38,7 +38,7 @@ lab_conf() {
 		key-file = $LAB/key
 
 		[$LAB_SECTION $LAB_VOLUME]
-		${dev:+device = $dev}
+		${dev:+device = ${dev//,/$next_device}}
 		area = ${LAB_PATH_DEV[$1]:-$LAB_AREA}
 		fence = ${LAB_FENCE:-target}
 	END
