@@ -38,7 +38,7 @@ static bool is_same_lun(int fd, const char *path)
 /* Identifies a data device. All fields are zero if the device is missing. */
 struct lun_name {
 	dev_t number;
-	char name[RF_DEVICE_ID_BYTES];
+	char name[RF_DEVICE_ID_BYTES]; /* Is empty if the device has no ID. */
 };
 
 static void read_lun_name(struct lun_name *lun, int fd)
@@ -48,7 +48,8 @@ static void read_lun_name(struct lun_name *lun, int fd)
 
 	lun->number = fstat(fd, &st) ? 0 : st.st_rdev;
 	rf_device_id(id, fd);
-	rf_device_canonical_name(lun->name, id);
+	if (*id)
+		rf_device_canonical_name(lun->name, id);
 }
 
 /*
@@ -57,10 +58,10 @@ static void read_lun_name(struct lun_name *lun, int fd)
  */
 static bool may_be_same_lun(const struct lun_name *a, const struct lun_name *b)
 {
-	return a->number && b->number &&
-	       (a->number == b->number || strlen(a->name) != strlen(b->name) ||
-		strncmp(a->name, b->name, strlen("naa.6")) ||
-		(*a->name && !strcmp(a->name, b->name)));
+	if (!*a->name || !*b->name)
+		return a->number && a->number == b->number;
+	return a->number == b->number || strlen(a->name) != strlen(b->name) ||
+	       strncmp(a->name, b->name, strlen("naa.6")) || !strcmp(a->name, b->name);
 }
 
 /*
