@@ -109,7 +109,8 @@ class Oracles:
             self.workload.read_events()
             client = self.workload.clients[int(data[:32].rstrip(b"\0").split()[1])]
             if not has_landed:
-                if not (self.records[client.host].may_be_evicted or client.host.is_dismissed):
+                host = client.host
+                if host.is_member and not (self.records[host].may_be_evicted or host.is_dismissed):
                     self.report("G2-write-rejected", f"the array rejected a write of {client} on a live host")
                 return
             client.writes += 1
