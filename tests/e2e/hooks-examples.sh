@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The example scripts of ringfence-hooks(7) work under real daemons. The test takes them out of the
-# page and changes only the address, the device and the URL.
+# The example scripts of ringfence-hooks(7) and the README work under real daemons. The test takes them
+# out of the pages and changes only the address, the device and the URL.
 . "$(dirname "$0")/../lib/lab.sh"
 
 ADDRESS=10.99.0.100
@@ -48,6 +48,7 @@ mkdir -m 755 "$LAB/hooks" "$LAB/hooks/$LAB_VOLUME"
 install_example fsck "$LAB_VOLUME/10-fsck" "device=$LAB/filesystem"
 install_example address "$LAB_VOLUME/20-address" "address=$ADDRESS/24"
 install_example notify 90-notify url=http://127.0.0.1:8080/
+"$LAB_ROOT/tests/system/manual/example" README.md failover | install -m 755 /dev/stdin "$LAB/hooks/60-failover"
 mke2fs -q -t ext4 "$LAB/filesystem" 8M >/dev/null
 debugfs -w -R 'ssv state 0' "$LAB/filesystem" 2>/dev/null
 is_filesystem_clean && lab_fail "the filesystem was not marked as unclean"
@@ -62,6 +63,7 @@ second=$((3 - first))
 must 10 "the leader has the address" has_address "$first"
 expect "the filesystem was checked before the promotion" is_filesystem_clean
 has_address $second && lab_fail "the follower has the address"
+must 10 "the script of the README has run" lab_has_logged "$first" " leads $LAB_VOLUME in epoch 1"
 must 10 "the first leader is reported" was_notified "$first"
 
 must 12 "handover" tool "$first" handover "$LAB_VOLUME" --to $second
