@@ -99,6 +99,7 @@ $(call rf_unit_test,daemon,test_config_values.c support.c)
 $(call rf_unit_test,daemon,test_memory_limit.c)
 $(call rf_unit_test,daemon,test_fork_server.c)
 $(call rf_unit_test,daemon,test_config_pool.c support.c)
+$(call rf_unit_test,daemon,test_store_scan.c)
 $(call rf_unit_test,daemon,test_lock_arbiter.c)
 $(call rf_unit_test,daemon,test_control_pool.c control_support.c)
 
