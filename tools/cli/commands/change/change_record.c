@@ -87,6 +87,22 @@ static void repair_device_header(const struct rf_area *disk_set, uint32_t disk, 
 	rf_super_encode(header, &s, 0);
 }
 
+/*
+ * Flags the superblock of a former area in the first block. It lacks RF_INCOMPAT_MOVED if the
+ * disk has failed during a change, and programs would then ignore the record.
+ */
+static void flag_former_area(const struct rf_change_record *n, void *header)
+{
+	struct rf_super s;
+
+	if (rf_super_decode(header, &s) != RF_RECORD_OK || s.area_offset_bytes ||
+	    rf_uuid_equal(s.id.area, n->to.area) ||
+	    (rf_uuid_equal(s.id.area, n->from.area) && n->stage != RF_STAGE_DONE))
+		return;
+	s.incompat |= RF_INCOMPAT_MOVED;
+	rf_super_encode(header, &s, 0);
+}
+
 static bool write_record_to_disks(const struct rf_area *disk_set,
 				  const struct rf_change_record *n)
 {
@@ -97,6 +113,8 @@ static bool write_record_to_disks(const struct rf_area *disk_set,
 		if (!read_device_header(disk_set, d, io.iov_base))
 			continue;
 		repair_device_header(disk_set, d, io.iov_base);
+		if (disk_set->location.offset_bytes[d] && !change_record_offset(disk_set, d))
+			flag_former_area(n, io.iov_base);
 		rf_change_record_encode(io.iov_base, n);
 		rf_guard_add(io.iov_base);
 		out_note_change(true);
