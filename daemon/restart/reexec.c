@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
@@ -21,10 +22,11 @@
 #include <unistd.h>
 
 /*
- * When the daemon re-executes itself, this environment variable passes two values to the new
+ * When the daemon re-executes itself, this environment variable passes three values to the new
  * program:
  * - an eventfd that wakes the helper process that keeps the daemon's state (the state holder)
  * - the ID of the quorum area to migrate to
+ * - the process ID of the state holder
  */
 #define REEXEC_VARIABLE "RINGFENCE_REPLACES"
 #define OOM_FILE "/proc/self/oom_score_adj"
@@ -36,6 +38,7 @@ static struct {
 	const char *notify;
 	int oom_score;
 	uint64_t new_area_id;
+	pid_t holder;
 	pid_t child[2 * RF_CONFIG_VOLUMES_MAX + 64];
 	size_t children;
 } startup;
@@ -60,7 +63,8 @@ void rf_reexec_init(char **argv)
 	startup.argv = argv;
 	startup.notify = getenv("NOTIFY_SOCKET");
 	read_integers(OOM_FILE, &startup.oom_score, 1);
-	if (!from || sscanf(from, "%d %" SCNx64, &fd, &startup.new_area_id) != 2)
+	if (!from ||
+	    sscanf(from, "%d %" SCNx64 " %d", &fd, &startup.new_area_id, &startup.holder) != 3)
 		return;
 	eventfd_write(fd, 1);
 	close(fd);
@@ -74,6 +78,12 @@ void rf_reexec_init(char **argv)
 uint64_t rf_reexec_new_area_id(void)
 {
 	return startup.new_area_id;
+}
+
+bool rf_reexec_kill_holder(void)
+{
+	return startup.holder > 0 && !waitpid(startup.holder, NULL, WNOHANG) &&
+	       !kill(startup.holder, SIGKILL);
 }
 
 void rf_reexec_reap_children(void)
@@ -99,7 +109,8 @@ void rf_reexec(struct rf_restart *r, uint64_t new_area_id)
 		close(oom);
 	}
 	rf_nofile_limit_restore();
-	snprintf(value, sizeof(value), "%d %" PRIx64, r->reexec_fd, new_area_id);
+	snprintf(value, sizeof(value), "%d %" PRIx64 " %d", r->reexec_fd, new_area_id,
+		 r->holder_pid);
 	if (startup.notify)
 		setenv("NOTIFY_SOCKET", startup.notify, 1);
 	if (setenv(REEXEC_VARIABLE, value, 1) == 0 && fcntl(r->reexec_fd, F_SETFD, 0) == 0)

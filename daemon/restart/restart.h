@@ -105,6 +105,9 @@ void rf_restart_in_place(struct daemon *d, uint64_t new_area_id);
 void rf_reexec_init(char **argv);
 /* Returns the new_area_id that the previous daemon passed to rf_restart_in_place(), or 0. */
 uint64_t rf_reexec_new_area_id(void);
+/* Kills the state holder of the program that this one has replaced. Returns false if there is
+ * none. */
+bool rf_reexec_kill_holder(void);
 /* Reaps the exited helper processes that this daemon inherited across execve(2). */
 void rf_reexec_reap_children(void);
 /*

@@ -35,10 +35,22 @@ static bool lock_byte(int fd, int command, short type, off_t byte)
 		      &(struct flock){.l_type = type, .l_start = byte, .l_len = 1});
 }
 
+/* Returns false with errno if the file is still locked after OWNER_WAIT_NS. */
+static bool await_ownership(int fd)
+{
+	for (const uint64_t until_ns = rf_boot_ns() + OWNER_WAIT_NS;;
+	     rf_wait_readable(-1, rf_boot_ns() + POLL_NS)) {
+		if (lock_byte(fd, F_SETLK, F_WRLCK, OWNER_BYTE) &&
+		    lock_byte(fd, F_OFD_SETLK, F_RDLCK, IO_BYTE))
+			return true;
+		if (rf_boot_ns() >= until_ns)
+			return false;
+	}
+}
+
 int rf_state_file_lock(struct daemon *d)
 {
 	const char *path = rf_restart_path(d, &RF_CTL_SESSIONS_SUFFIX[1]);
-	uint64_t until_ns = rf_boot_ns() + OWNER_WAIT_NS;
 	bool has_kept_area = false;
 	char err[512];
 	int fd;
@@ -50,11 +62,14 @@ int rf_state_file_lock(struct daemon *d)
 	if (rf_control_make_directory(d->socket, err, sizeof(err)) != 0)
 		return rf_log_fatal(RF_EXIT_CONFIG, err);
 	fd = d->sessions_fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-	while (fd >= 0 && rf_boot_ns() < until_ns) {
-		if (lock_byte(fd, F_SETLK, F_WRLCK, OWNER_BYTE) &&
-		    lock_byte(fd, F_OFD_SETLK, F_RDLCK, IO_BYTE))
+	if (fd >= 0 && await_ownership(fd))
+		return RF_EXIT_YES;
+	/* The lock belongs to the old descriptor table, which a hung state holder keeps. */
+	if (fd >= 0 && rf_reexec_kill_holder()) {
+		rf_log(RF_LOG_WARNING, "The process ringfence-will has not responded to the "
+				       "restart, and was killed.");
+		if (await_ownership(fd))
 			return RF_EXIT_YES;
-		rf_wait_readable(-1, rf_boot_ns() + POLL_NS);
 	}
 	rf_log(RF_LOG_ERR, "%s: Failed to lock the file: %s. %s", path, rf_error_text(errno),
 	       fd < 0 ? "Check the directory of the control socket."

@@ -66,6 +66,15 @@ client_start d 4
 client_expect d "set one $EXCLUSIVE" ".*EAGAIN"
 client_expect d "set four $EXCLUSIVE"
 
+echo "A hung state holder does not prevent the restart into the new area."
+holder=$(pgrep --exact --parent "${LAB_DAEMON[4]}" ringfence-will)
+LAB_PIDS+=("$holder")
+lab_suspend_process "$holder"
+expect_exit 0 change --lease 4s
+must 30 "the state holder is killed" lab_has_logged 4 'ringfence-will has not responded'
+must 30 "node 4 is in the pool" lab_is_in_pool 4
+client_expect a "set four $EXCLUSIVE" ".*EAGAIN"
+
 echo "A host is paused throughout a change. No lock is granted until that host is evicted."
 kill -STOP "${LAB_DAEMON[4]}"
 expect_exit 0 change --lease 2s
