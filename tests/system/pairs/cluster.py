@@ -174,7 +174,9 @@ class Host:
         self.is_starting = False
         if not self.paths[QUORUM].is_up:
             log = self.log.read_bytes()[self.log_offset:]
-            self.is_starting = log.rfind(b" restarting node=") >= max(log.rfind(b" resumed "), log.rfind(b" joined "))
+            # A new list of LUNs restarts the daemon, which logs that only when its last I/O has ended.
+            restart = max(log.rfind(b" restarting node="), log.rfind(b" reload: [pool pool0] device"))
+            self.is_starting = restart >= max(log.rfind(b" resumed "), log.rfind(b" joined "))
 
     def find_resume_time(self) -> float:
         """Returns when the daemon last began to serve requests, or the current time if it is still starting."""

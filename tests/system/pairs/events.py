@@ -287,6 +287,8 @@ class DaemonShutdown(DaemonOutage):
 class ProcessHang(Event):
     """Suspends the fencer, or all other helper processes of the daemon."""
 
+    needs_client = True  # A host that is powered off has no process to suspend.
+
     async def begin(self) -> None:
         program = "ringfence-fencer" if self.name.startswith("fencer") else "ringfenced"
         self.pids = [pid for host in self.victims for pid in host.list_processes(program) if pid != host.daemon_pid]

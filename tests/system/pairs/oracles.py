@@ -139,7 +139,8 @@ class Oracles:
             self.cluster.note(f"{host} has {'registered' if has_keys else 'lost a key'}")
         if record.has_keys and not has_keys:
             record.evicted_at = time.monotonic()
-            if not record.may_be_evicted:
+            # A host has no locks before it is active, and a change of the quorum area makes it begin its join again.
+            if not record.may_be_evicted and b" active volume=" in host.log.read_bytes():
                 self.report("G2-evicted", f"{host} lost its key although it was alive")
             elif self.cluster.is_in_maintenance and self.cluster.leases == {LEASE} and not record.was_dismissed:
                 self.report("G2-evicted", f"{host} lost its key in maintenance mode")
@@ -165,8 +166,9 @@ class Oracles:
         host = other.host
         if host.is_fenced:
             return False
-        # An orderly stop waits for a holder for at least 90 s (ringfence(7)), and renews the lease meanwhile.
-        if "daemon-shutdown" in host.outages and host.daemon_pid and other.is_suspended and other.granted_at:
+        # An orderly stop waits at least 90 s for a holder and its writes (ringfence(7)), and renews the lease.
+        is_stuck = other.is_suspended or (other.kind == "guest" and host.has_hung_lun)
+        if "daemon-shutdown" in host.outages and host.daemon_pid and is_stuck and other.granted_at:
             return True
         # A host that is being fenced keeps its locks until an eviction has removed its keys.
         if host.is_dismissed and other.granted_at and self.records[host].has_keys and waiter.host.has_hung_lun:
