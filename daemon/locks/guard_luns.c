@@ -93,6 +93,16 @@ static void log_write_error(void *luns)
 		(void)!ftruncate(fd, lseek(fd, 0, SEEK_END) + 1);
 }
 
+static int settle_device(struct rf_guard_luns *g, const struct rf_guard_request *q,
+			 const char *path)
+{
+	return rf_lun_settle(
+		path, (struct rf_lun_release){.is_buffered = q->flags & RF_GUARD_BUFFERED,
+					      .inflight_ms = q->inflight_ms,
+					      .on_write_error = log_write_error,
+					      .arg = g});
+}
+
 /* A LUN that has hung since before the grant cannot have writes of the session. */
 static int settle_lun(struct rf_guard_luns *g, const struct rf_guard_request *q, uint32_t index,
 		      const char *path)
@@ -101,11 +111,7 @@ static int settle_lun(struct rf_guard_luns *g, const struct rf_guard_request *q,
 
 	if (mark && !q->inflight_ms && mark == rf_lun_get_stall_mark(path))
 		return 0;
-	return rf_lun_settle(
-		path, (struct rf_lun_release){.is_buffered = q->flags & RF_GUARD_BUFFERED,
-					      .inflight_ms = q->inflight_ms,
-					      .on_write_error = log_write_error,
-					      .arg = g});
+	return settle_device(g, q, path);
 }
 
 /*
@@ -146,24 +152,33 @@ static bool serve_all_luns(struct rf_guard_luns *g, const struct rf_guard_reques
 	return is_done;
 }
 
-/* Watches the current devices, and closes those that have left the pool. */
+/* The device has left the pool, or its name has moved to another one. It can still have dirty
+ * pages. */
+static void end_watch(struct rf_guard_luns *g, const struct rf_guard_request *q,
+		      struct rf_guard_watch *w)
+{
+	char path[32];
+
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", w->fd);
+	report_lun_error(g->write_error, w->path, settle_device(g, q, path));
+	report_lun_error(g->write_error, w->path, rf_page_cache_take_error(w->fd));
+	close(w->fd);
+	*w = g->watch[--g->watches];
+}
+
+/* Watches exactly the current devices. */
 static bool update_watches(struct rf_guard_luns *g, const struct rf_guard_request *q,
 			   char text[RF_CTL_TEXT_BYTES])
 {
-	/* The successor of a guard cannot know which of the logged errors precede the session.
-	 */
 	if (g->logged_errors < 0)
-		g->logged_errors =
-			q->flags & RF_GUARD_BUFFERED ? 0 : lseek(g->error_log, 0, SEEK_END);
+		g->logged_errors = lseek(g->error_log, 0, SEEK_END);
 	for (size_t i = 0; i < g->watches; i++)
 		g->watch[i].is_current = false;
 	if (!serve_all_luns(g, q, RF_GUARD_WATCH, text))
 		return false;
 	for (size_t i = g->watches; i-- > 0;)
-		if (!g->watch[i].is_current) {
-			close(g->watch[i].fd);
-			g->watch[i] = g->watch[--g->watches];
-		}
+		if (!g->watch[i].is_current)
+			end_watch(g, q, &g->watch[i]);
 	return true;
 }
 

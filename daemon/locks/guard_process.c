@@ -5,8 +5,11 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <poll.h>
+#include <pthread.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -26,12 +29,16 @@ struct guard {
 	struct rf_guard_identity id;
 	struct sockaddr_un address;
 	int listen;
-	_Atomic int daemon; /* The connection to the daemon, or -1. */
-	timer_t heartbeat;
+	int daemon;        /* The connection to the daemon, or -1. */
 	uint64_t alone_ns; /* The time at which that connection was closed. */
 	int sessions;      /* The file RF_CTL_SESSIONS_SUFFIX, or -1. */
 	struct rf_guard_job job;
+	/* A second thread accesses the LUNs. Between the two semaphores, it owns the fields
+	 * below. */
+	sem_t has_work, has_result;
 	struct rf_guard_luns luns;
+	struct rf_guard_request request;
+	struct rf_guard_reply reply;
 };
 
 int rf_guard_open_directory(const char *socket)
@@ -62,22 +69,11 @@ static void set_session_byte(const struct guard *g, short type)
 			      .l_len = 1});
 }
 
-/* The timer calls this function in another thread, which runs while the guard waits for I/O. */
-static void send_greeting(union sigval guard)
+static void send_greeting(const struct guard *g)
 {
 	const struct rf_guard_reply greeting = {.is_greeting = true, .pid = (uint32_t)getpid()};
 
-	rf_packet_try_send(((struct guard *)guard.sival_ptr)->daemon, &greeting,
-			   sizeof(greeting));
-}
-
-/* An interval of 0 stops the heartbeat. */
-static void set_heartbeat(const struct guard *g, time_t seconds)
-{
-	timer_settime(
-		g->heartbeat, 0,
-		&(struct itimerspec){.it_interval.tv_sec = seconds, .it_value.tv_sec = seconds},
-		NULL);
+	rf_packet_try_send(g->daemon, &greeting, sizeof(greeting));
 }
 
 static void set_daemon(struct guard *g, int fd)
@@ -89,7 +85,51 @@ static void set_daemon(struct guard *g, int fd)
 	if (fd < 0)
 		return;
 	set_session_byte(g, F_UNLCK);
-	send_greeting((union sigval){.sival_ptr = g});
+	send_greeting(g);
+}
+
+/* Returns true if a new daemon has replaced the connection. */
+static bool accept_daemon(struct guard *g)
+{
+	/* cppcheck-suppress nullPointer ; accept(2) allows a NULL address. */
+	const int fd = accept4(g->listen, NULL, NULL, SOCK_CLOEXEC);
+
+	if (fd >= 0)
+		set_daemon(g, fd);
+	return fd >= 0;
+}
+
+static void *run_lun_thread(void *guard)
+{
+	for (struct guard *g = guard;;) {
+		if (sem_wait(&g->has_work))
+			continue;
+		if (!rf_guard_luns_serve(&g->luns, &g->request, g->reply.text))
+			g->reply.error = EREMOTEIO;
+		sem_post(&g->has_result);
+	}
+	return NULL;
+}
+
+/*
+ * Has the LUN steps of the request performed, and shows each daemon meanwhile that the guard
+ * runs. Returns false if the daemon that has sent the request was replaced.
+ */
+static bool await_lun_thread(struct guard *g)
+{
+	bool is_same_daemon = true;
+
+	sem_post(&g->has_work);
+	for (;;) {
+		struct timespec until;
+
+		clock_gettime(CLOCK_MONOTONIC, &until);
+		until.tv_sec += RF_GUARD_HEARTBEAT_S;
+		if (!sem_clockwait(&g->has_result, CLOCK_MONOTONIC, &until))
+			return is_same_daemon;
+		is_same_daemon &= !accept_daemon(g);
+		send_greeting(g);
+	}
 }
 
 [[noreturn]] static void exit_guard(struct guard *g)
@@ -160,33 +200,31 @@ static bool is_request_complete(const struct rf_guard_request *q, ssize_t bytes)
 
 static void serve_daemon(struct guard *g)
 {
-	static struct rf_guard_request q;
-	struct rf_guard_reply r = {0};
+	struct rf_guard_request *q = &g->request;
+	struct rf_guard_reply *r = &g->reply;
 	int parent, group = -1;
-	const ssize_t bytes = rf_packet_try_receive(g->daemon, &q, sizeof(q), &parent, 1);
+	const ssize_t bytes = rf_packet_try_receive(g->daemon, q, sizeof(*q), &parent, 1);
 
 	/* ECONNRESET precedes the packets that the daemon has sent before it closed. */
 	if (bytes < 0 && (errno == EAGAIN || errno == ECONNRESET))
 		return;
-	if (!is_request_complete(&q, bytes)) {
+	if (!is_request_complete(q, bytes)) {
 		if (parent >= 0)
 			close(parent);
 		set_daemon(g, -1);
 		return;
 	}
-	if (q.flags & RF_GUARD_EXIT)
+	*r = (struct rf_guard_reply){};
+	if (q->flags & RF_GUARD_EXIT)
 		exit_guard(g);
-	set_heartbeat(g, RF_GUARD_HEARTBEAT_S);
-	if (q.flags & RF_GUARD_START_JOB)
-		group = start_job(g, &q, parent, &r);
-	if (q.flags & RF_GUARD_CHECK_JOB)
-		check_job(g, &q, &r);
-	if (q.flags & RF_GUARD_ERROR_SEEN)
+	if (q->flags & RF_GUARD_START_JOB)
+		group = start_job(g, q, parent, r);
+	if (q->flags & RF_GUARD_CHECK_JOB)
+		check_job(g, q, r);
+	if (q->flags & RF_GUARD_ERROR_SEEN)
 		*g->luns.write_error = 0;
-	if (!r.error && !rf_guard_luns_serve(&g->luns, &q, r.text))
-		r.error = EREMOTEIO;
-	set_heartbeat(g, 0);
-	rf_packet_send(g->daemon, &r, sizeof(r), &group, group >= 0);
+	if (r->error || await_lun_thread(g))
+		rf_packet_send(g->daemon, r, sizeof(*r), &group, group >= 0);
 	if (parent >= 0)
 		close(parent);
 	if (group >= 0)
@@ -267,21 +305,27 @@ static void close_standard_streams(void)
 [[noreturn]] static void run_guard(const struct rf_guard_identity *id, int connection)
 {
 	struct guard g = {.id = *id, .daemon = -1};
-	struct sigevent heartbeat = {.sigev_notify = SIGEV_THREAD,
-				     .sigev_notify_function = send_greeting,
-				     .sigev_value.sival_ptr = &g};
 	struct rf_guard_reply r = {};
+	pthread_t thread;
+	int error;
 
 	/* If the daemon has closed the connection, another guard may have the address by now.
 	 */
 	if (poll(&(struct pollfd){.fd = connection}, 1, 0))
 		_exit(0);
-	if (timer_create(CLOCK_MONOTONIC, &heartbeat, &g.heartbeat)) {
+	if (id->is_successor)
+		strcpy(g.luns.write_error,
+		       "The process " RF_GUARD_NAME
+		       " was replaced, so a write error may have gone unnoticed.");
+	sem_init(&g.has_work, 0, 0);
+	sem_init(&g.has_result, 0, 0);
+	error = pthread_create(&thread, NULL, run_lun_thread, &g);
+	if (error) {
 		r.error = ENOTSUP;
 		snprintf(r.text, sizeof(r.text),
 			 RF_GUARD_NAME
-			 ": Failed to create a thread: %.30s. Check the limit of tasks.",
-			 rf_error_text(errno));
+			 ": Failed to create a thread: %.40s. Check the limit of tasks.",
+			 rf_error_text(error));
 	} else if (!open_guard_files(&g)) {
 		report_file_error(&g, errno, &r);
 	}
@@ -296,8 +340,7 @@ static void close_standard_streams(void)
 		if (fds[0].revents)
 			serve_daemon(&g);
 		else if (fds[1].revents)
-			/* cppcheck-suppress nullPointer ; accept(2) allows a NULL address. */
-			set_daemon(&g, accept4(g.listen, NULL, NULL, SOCK_CLOEXEC));
+			accept_daemon(&g);
 		if (g.daemon < 0)
 			run_without_daemon(&g);
 	}

@@ -95,7 +95,7 @@ static void disconnect_guard(struct rf_locks *l, struct rf_guard *g)
 		return;
 	epoll_ctl(l->guards.epoll, EPOLL_CTL_DEL, g->fd, NULL);
 	close(g->fd);
-	if (g->client && g->work & RF_GUARD_START_JOB)
+	if (g->client && g->is_job_request)
 		finish_job_request(l, g->client - 1, EBUSY, -1,
 				   "The process " RF_GUARD_NAME " has exited. Try again.");
 	g->fd = -1;
@@ -151,12 +151,14 @@ static void on_guard_reply(struct rf_locks *l, struct rf_guard *g,
 		log_guard_failure(l, g, r->text);
 	if (g->work & RF_GUARD_CHECK_JOB)
 		g->job_pid = r->pid;
-	if (g->client && g->work & RF_GUARD_START_JOB)
+	if (g->client && g->is_job_request) {
+		g->is_error_seen = r->error == EREMOTEIO;
 		finish_job_request(l, g->client - 1, (int)r->error, fd, r->text);
-	else if (g->client)
+	} else if (g->client) {
 		finish_lock_work(l, g, g->client - 1, r);
-	else if (g->is_closing)
+	} else if (g->is_closing) {
 		finish_closing_work(l, g, r);
+	}
 	g->has_logged &= r->error != 0;
 	if (r->error == EBUSY || (r->error && g->is_closing))
 		retry_later(l, g);
@@ -201,10 +203,14 @@ static void on_guards_readable(struct rf_op *op, int res, bool more)
 static int connect_guard(struct rf_locks *l, struct rf_guard *g)
 {
 	const struct rf_lock_session *s = get_guard_session(l, g);
-	struct rf_guard_identity id = {.session = s->id,
-				       .lease_ms = l->area->area.super.timing.lease_ms,
-				       .has_byte = s->has_byte};
-	struct epoll_event e = {.events = EPOLLIN, .data.u32 = (uint32_t)(g - l->guards.guard)};
+	const uint32_t slot = (uint32_t)(g - l->guards.guard);
+	struct rf_guard_identity id = {
+		.session = s->id,
+		.is_successor = s->flags & RF_SESSION_BUFFERED && get_pool_config(l)->devices &&
+				rf_owners_has_locks(l->arbiter.owners, slot, true),
+		.lease_ms = l->area->area.super.timing.lease_ms,
+		.has_byte = s->has_byte};
+	struct epoll_event e = {.events = EPOLLIN, .data.u32 = slot};
 	bool is_new;
 	int fd;
 
@@ -227,14 +233,14 @@ static int connect_guard(struct rf_locks *l, struct rf_guard *g)
 	g->is_new = is_new;
 	if (is_new && !l->guards.ordered_ns)
 		l->guards.ordered_ns = rf_loop_clock_ns();
-	if (is_new && s->flags & RF_SESSION_BUFFERED && get_pool_config(l)->devices &&
-	    !g->was_replaced)
+	if (is_new && id.is_successor && !g->was_replaced)
 		rf_log(RF_LOG_WARNING,
-		       "pool %s: Process %u gets a new " RF_GUARD_NAME " process. Its release "
-		       "cannot report an earlier write error that another program has "
-		       "received. Check the kernel log for lost writes.",
+		       "pool %s: Process %u gets a new " RF_GUARD_NAME
+		       " process. Its next release "
+		       "fails, because a write error may have gone unnoticed. Check the kernel "
+		       "log for lost writes.",
 		       l->name, s->pid);
-	g->was_replaced |= is_new && s->flags & RF_SESSION_BUFFERED;
+	g->was_replaced |= is_new && id.is_successor;
 	schedule_guard_check(l);
 	return 0;
 }
@@ -272,7 +278,7 @@ static bool start_guard_work(struct rf_locks *l, struct rf_guard *g, uint32_t wo
 		     ?: send_guard_request(l, g, work, was_killed, fd);
 	if (!rc) {
 		g->work = work;
-		g->is_error_seen = false;
+		g->is_error_seen = g->is_job_request = false;
 		set_guard_busy(l, g, true);
 		schedule_guard_check(l);
 		return true;
@@ -403,16 +409,21 @@ void rf_guards_serve_job(struct rf_locks *l, uint32_t client, const struct rf_ct
 	struct rf_guard *g = find_guard(l, q->epoch);
 	struct rf_lock_session *s = g ? get_guard_session(l, g) : NULL;
 	const int fd = rf_control_take_fd(l->area->daemon->control);
+	const bool writes_back = q->node == RF_CTL_JOB_WRITE_BACK;
 
-	if (s)
+	if (s && !writes_back)
 		s->pid = rf_control_get_pid(l->area->daemon->control, client);
 	if (!s) {
 		finish_job_request(l, client, ESTALE, -1, "The session has lost its locks.");
 	} else if (q->node == RF_CTL_JOB_RENAME) {
 		finish_job_request(l, client, 0, -1, "");
-	} else if (start_guard_work(l, g, RF_GUARD_START_JOB | RF_GUARD_FIRST_LOCK, false,
-				    fd)) {
-		s->flags |= RF_SESSION_JOB;
+	} else if (!g->is_closing &&
+		   start_guard_work(l, g,
+				    writes_back ? RF_GUARD_SETTLE
+						: RF_GUARD_START_JOB | RF_GUARD_FIRST_LOCK,
+				    false, fd)) {
+		s->flags |= writes_back ? 0 : RF_SESSION_JOB;
+		g->is_job_request = true;
 		g->client = client + 1;
 	} else {
 		finish_job_request(l, client, EBUSY, -1,

@@ -24,6 +24,7 @@ struct rf_guards {
 		bool is_error_seen, has_logged, was_replaced;
 		uint32_t silent_checks; /* Counts the checks since its last packet, while it has
 					   work. */
+		bool is_job_request;    /* The client has sent JOB instead of LOCK. */
 		bool is_new;            /* The forker was asked for this guard. */
 		uint64_t busy_ns;       /* The first attempt of unfinished work; 0 = none. */
 		uint64_t retry_ns;      /* The earliest time of the next request. */

@@ -182,7 +182,8 @@ enum rf_ctl_verb {
 	 * group is empty. The request carries a descriptor of the client's own group, if the
 	 * client can open it. The RESULT row carries a descriptor of the new group, which the
 	 * client locks with flock(2) while it supervises the processes. If request.node is
-	 * RF_CTL_JOB_RENAME, the client only becomes the process that listings name.
+	 * RF_CTL_JOB_RENAME, the client only becomes the process that listings name. With
+	 * RF_CTL_JOB_WRITE_BACK, the daemon only writes back the session's data.
 	 */
 	RF_CTL_JOB = 34,
 	RF_CTL_VERB_LAST = 34,
@@ -192,6 +193,7 @@ enum rf_ctl_verb {
 #define RF_CTL_RUN_GUARD 1u
 #define RF_CTL_SESSION_REATTACH 1u
 #define RF_CTL_JOB_RENAME 1u
+#define RF_CTL_JOB_WRITE_BACK 2u
 /*
  * If a pool has `fence = reservation`, the path of the control socket with this suffix names a
  * file. A client holds a read lock (F_OFD_SETLK) on one byte of that file from before it opens

@@ -86,13 +86,12 @@ expect_output "${lun[1]}: Failed to flush the page cache"
 
 say "A failed writeback is reported even if another program has received the error."
 expect_exit 74 tool 1 lock pool0 data -c "${put[*]} ${lun[1]} lost; ! sync ${lun[1]}"
-say "The successor of a killed guard reports an error that another guard has received."
-hold_lock_with_stopped_guard 1 other "$LAB/go"
-expect_exit 74 tool 1 lock pool0 data "${put[@]}" "${lun[1]}" lost
-kill -KILL "$GUARD"
-must 30 "the guard is replaced" lab_has_logged 1 'gets a new ringfence-cache'
+say "The writes of the command are confirmed although a child keeps the lock."
+expect_exit 74 tool 1 lock pool0 data -c "${put[*]} ${lun[1]} lost; read line <$LAB/go >/dev/null 2>&1 &"
+expect_output "${lun[1]}: Failed to flush the page cache.* Buffered writes may be lost"
+expect_exit 1 tool 2 lock -n pool0 data true
 echo >"$LAB/go"
-expect_holder_exit 74
+expect_exit 74 tool 1 lock pool0 data -c "${put[*]} ${lun[1]} lost; sleep 0.01 &"
 say "The error also survives a restart of the daemon, and is reported for a partition."
 # After a failed unlock, the daemon releases the lock only when its own writeback has succeeded.
 client_expect a "set data $EXCLUSIVE $((BUFFERED | AWAIT))"
@@ -124,6 +123,13 @@ say "A missing LUN does not keep a lock without buffered I/O."
 expect_exit 0 tool 2 lock --no-flush pool0 data true
 expect_exit 0 tool 1 lock -n pool0 data true
 mv "$LAB/by-id2/other" "$LAB/by-id2/parted"
+
+say "The previous device is written back if the name moves to another device under the lock."
+lab_attach_loop "$LAB_DISKS/parted"
+lab_exclude_udev "$LAB_LOOP"
+expect_exit 0 tool 2 lock pool0 data -c "${put[*]} ${parted[2]} relinked; ln -sfn $LAB_LOOP $LAB/by-id2/parted"
+expect_value 1 "${parted[1]}" relinked
+ln -sfn "${parted[2]%p1}" "$LAB/by-id2/parted"
 
 say "The lock of a killed program stays held until its pages are written."
 client_expect a "set data $EXCLUSIVE $((BUFFERED | AWAIT))"

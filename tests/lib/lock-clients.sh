@@ -67,14 +67,3 @@ expect_holder_exit() {
 print_guards() { # NODE [PGREP-OPTION]
 	pgrep --exact --ns "${LAB_DAEMON[$1]}" --nslist net "${@:2}" ringfence-cache
 }
-
-# hold_lock_with_stopped_guard NODE LOCK FIFO: hold the lock until a line arrives in FIFO. Set HOLDER and GUARD.
-hold_lock_with_stopped_guard() {
-	rm -f "$LAB/started"
-	tool "$1" lock pool0 "$2" -c "touch $LAB/started; read line <$3" &
-	HOLDER=$!
-	must 30 "the job runs" test -e "$LAB/started"
-	GUARD=$(print_guards "$1" --newest)
-	LAB_PIDS+=("$GUARD")
-	lab_suspend_process "$GUARD"
-}

@@ -711,21 +711,22 @@ static int set_lock_mode(struct ringfence_pool *s, const char *name, enum ringfe
 }
 
 static int call_for_job(const struct ringfence_pool *s, uint32_t action, int own_group,
-			struct ringfence_failure *failure)
+			int timeout_ms, struct ringfence_failure *failure)
 {
 	struct rfl_pool_call c = {
 		.socket = s->lease->path,
 		.request = {.verb = RF_CTL_JOB, .node = action, .epoch = s->lease->session},
-		.until_ns = rfl_deadline_after(action ? RF_CTL_REPLY_TIMEOUT_MS
-						      : RFL_RESTART_TIMEOUT_MS),
+		.until_ns = rfl_deadline_after(timeout_ms),
 		.sent_fd = own_group,
 		.received_fd = -1};
 	const int rc =
 		set_names(&c, s->lease->volume, NULL, failure) ?: call_daemon(&c, failure);
 
 	free(c.row);
-	if (rc || c.received_fd >= 0)
-		return rc ?: c.received_fd;
+	if (rc || action)
+		return rc;
+	if (c.received_fd >= 0)
+		return c.received_fd;
 	return set_failure(failure, -EPROTO, "ringfenced has passed no control group.");
 }
 
@@ -735,7 +736,7 @@ int rfl_pool_start_job(struct ringfence_pool *s, int own_group,
 	const uint64_t until_ns = rfl_deadline_after(RFL_RESTART_TIMEOUT_MS);
 
 	for (int delay_ms = RETRY_MIN_MS;; delay_ms = back_off(delay_ms, until_ns)) {
-		const int rc = call_for_job(s, 0, own_group, failure);
+		const int rc = call_for_job(s, 0, own_group, RFL_RESTART_TIMEOUT_MS, failure);
 
 		if (!is_daemon_unavailable(s, rc) || !rfl_ms_until(until_ns))
 			return rc;
@@ -746,7 +747,20 @@ int rfl_pool_start_job(struct ringfence_pool *s, int own_group,
 
 void rfl_pool_rename_job(struct ringfence_pool *s)
 {
-	call_for_job(s, RF_CTL_JOB_RENAME, -1, NULL);
+	call_for_job(s, RF_CTL_JOB_RENAME, -1, RF_CTL_REPLY_TIMEOUT_MS, NULL);
+}
+
+int rfl_pool_write_back(struct ringfence_pool *s, struct ringfence_failure *failure)
+{
+	for (int delay_ms = RETRY_MIN_MS;;
+	     delay_ms = back_off(delay_ms, rfl_deadline_after(-1))) {
+		const int rc = call_for_job(s, RF_CTL_JOB_WRITE_BACK, -1, -1, failure);
+
+		if (rc != -ECONNREFUSED && rc != -EBUSY)
+			return rc;
+		if (!ringfence_pool_check(s, failure))
+			return -ESTALE;
+	}
 }
 
 int ringfence_lock(struct ringfence_pool *s, const char *name, enum ringfence_mode mode,

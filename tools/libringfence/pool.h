@@ -42,6 +42,9 @@ int rfl_pool_start_job(struct ringfence_pool *s, int own_group,
 		       struct ringfence_failure *failure);
 /* Makes the listings name the caller as the session's process, if the daemon answers. */
 void rfl_pool_rename_job(struct ringfence_pool *s);
+/* Waits until the daemon has written back the data of a session, which keeps its locks. Returns
+ * 0 or -errno. */
+int rfl_pool_write_back(struct ringfence_pool *s, struct ringfence_failure *failure);
 /* Finds a pool by its identity. Returns false if the daemon lacks it or does not answer at
  * once. */
 bool rfl_pool_identify(const char *socket, const uint8_t *uuid, struct rf_ctl_pool *pool);

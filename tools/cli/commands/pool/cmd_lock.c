@@ -149,13 +149,20 @@ static int acquire_lock(struct held_lock *h, const char *pool)
 	return rc == -ESTALE && has_timeout ? -ETIMEDOUT : rc;
 }
 
+static const char *describe_lost_writes(const struct held_lock *h)
+{
+	static char text[sizeof(h->failure.text) + 64];
+
+	snprintf(text, sizeof(text), "%s Buffered writes may be lost.", h->failure.text);
+	return text;
+}
+
 /*
  * Closing the session also releases the lock, but neither waits nor reports a failed writeback.
  * Only the daemon can confirm buffered writes, so the command then waits for it.
  */
 static const char *release_lock(void *lock, bool was_killed)
 {
-	static char text[sizeof(((struct held_lock *)0)->failure.text) + 64];
 	struct held_lock *h = lock;
 	const bool needs_result = !skips_flush && h->session->at_open->devices;
 	int rc;
@@ -169,8 +176,18 @@ static const char *release_lock(void *lock, bool was_killed)
 	       ringfence_pool_check(h->session, &h->failure));
 	if (rc == -EREMOTEIO)
 		return h->failure.text;
-	snprintf(text, sizeof(text), "%s Buffered writes may be lost.", h->failure.text);
-	return rc && needs_result ? text : NULL;
+	return rc && needs_result ? describe_lost_writes(h) : NULL;
+}
+
+/* The exit status covers the writes of the command, although its children keep the lock. */
+static const char *write_back_command(void *lock)
+{
+	struct held_lock *h = lock;
+
+	return !skips_flush && h->session->at_open->devices &&
+			       rfl_pool_write_back(h->session, &h->failure)
+		       ? describe_lost_writes(h)
+		       : NULL;
 }
 
 static void name_supervisor(void *lock)
@@ -209,6 +226,7 @@ static int run_with_lock(struct held_lock *h, char **argv)
 				.exec_failure_code = EX_UNAVAILABLE,
 				.finish = release_lock,
 				.on_detach = name_supervisor,
+				.finish_command = write_back_command,
 				.arg = h,
 				.tree = &tree};
 	int signals, rc = closes ? 0 : create_job(h, &tree);

@@ -82,6 +82,21 @@ static void forward_signals(struct relay *r, int signals)
 	}
 }
 
+/* Returns the exit code of the tool. The command has exited, so a signal may end this process.
+ */
+static int finish_detached_command(const struct launch *l, int exit_code)
+{
+	const char *error;
+
+	if (!l->finish_command)
+		return exit_code;
+	sigprocmask(SIG_SETMASK, &original_mask, NULL);
+	error = l->finish_command(l->arg);
+	if (error)
+		note("%s", error);
+	return exit_code ?: error ? RF_EXIT_IO : 0;
+}
+
 /*
  * Forwards signals to the supervisor process and prints its messages. Returns the exit code if
  * the supervisor continues in the background, or -1 when it has exited.
@@ -109,7 +124,7 @@ static int relay_to_supervisor(struct relay *r, const struct launch *l, int sign
 		if (bytes != sizeof(message))
 			return -1;
 		if (message.kind == SUPERVISOR_DETACHED)
-			return message.exit_code;
+			return finish_detached_command(l, message.exit_code);
 		r->shares_group = l->group != 0;
 		if (message.kind != SUPERVISOR_STARTED || tool.verbose)
 			note("%s", message.text);

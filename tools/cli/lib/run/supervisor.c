@@ -48,6 +48,7 @@ struct supervisor {
 	int parent;
 	int children; /* Holds the signalfd for SIGCHLD. */
 	int timer;
+	int detached_parent; /* The former socket `parent`, or -1. */
 	/*
 	 * This pipe notifies the command that the lease is lost. The command receives the read
 	 * end as RINGFENCE_LEASE_FD.
@@ -242,7 +243,7 @@ static void detach_from_parent(struct supervisor *s)
 	if (fds)
 		closedir(fds);
 	send(s->parent, &message, sizeof(message), MSG_DONTWAIT | MSG_NOSIGNAL);
-	close(s->parent);
+	s->detached_parent = s->parent;
 	s->parent = -1;
 }
 
@@ -342,6 +343,7 @@ int supervisor_run(const struct launch *l, int parent)
 			       .kill_after_ns = l->kill_after_ms * MS_NS,
 			       .kill_ns = NEVER,
 			       .leftovers_ns = NEVER,
+			       .detached_parent = -1,
 			       .parent = parent};
 	int rc = start_command(&s);
 
@@ -362,6 +364,9 @@ int supervisor_run(const struct launch *l, int parent)
 		reap_children(&s);
 		check_command_lease(&s);
 	}
+	/* The release must not consume a write error that the parent is still waiting for. */
+	if (s.detached_parent >= 0 && !s.is_lost)
+		poll(&(struct pollfd){.fd = s.detached_parent}, 1, -1);
 	release_lease(&s);
 	return get_exit_code(&s);
 }

@@ -37,6 +37,9 @@ struct launch {
 	const char *(*finish)(void *arg, bool was_killed);
 	/* This optional function runs in the supervisor if the tool exits before it. */
 	void (*on_detach)(void *arg);
+	/* This optional function then runs in the tool, and delays `finish`. It returns NULL or
+	 * an error message. */
+	const char *(*finish_command)(void *arg);
 	void *arg;
 	/* Holds the cgroup that the command must run in, or is NULL to try to create one. */
 	const struct rf_tree *tree;
