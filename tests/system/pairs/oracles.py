@@ -167,7 +167,7 @@ class Oracles:
         if host.is_fenced:
             return False
         # An orderly stop waits at least 90 s for a holder and its writes (ringfence(7)), and renews the lease.
-        is_stuck = other.is_suspended or (other.kind == "guest" and host.has_hung_lun)
+        is_stuck = other.is_suspended or host.has_hung_lun
         if "daemon-shutdown" in host.outages and host.daemon_pid and is_stuck and other.granted_at:
             return True
         # A host that is being fenced keeps its locks until an eviction has removed its keys.
