@@ -499,7 +499,7 @@ class Retire(Operation):
 
     async def begin(self) -> None:
         self.victim.outages.add(self.name)
-        self.victim.is_member = False
+        self.victim.is_member, self.victim.has_failed = False, True
         for client in self.workload.clients:
             if client.host is self.victim:
                 client.state = "ended"

@@ -20,6 +20,7 @@ EARLY_MARGIN = 2 * HEARTBEAT + TICK
 PATH_POLL = 2
 LATE_MARGIN = 6
 NOTIFICATION_TIMEOUT = 12
+EVICTOR_TIMEOUT = 90 + 2 * SUSPECT  # Without the network, a failing eviction gives way after this time.
 ARRIVAL_MARGIN = 5  # Requests that arrive within this time may be served in any order.
 FIRST_WRITE = 3  # A guest writes for the first time within this time after its grant.
 OVERLOAD = 1.5  # A lab that does not run for this long has itself stalled its storage and network.
@@ -202,6 +203,9 @@ class Oracles:
                     not client.is_suspended and (client.is_job or client.host.reads_quorum)]
 
         await wait_until(lambda: not (self.list_unserved(since) or list_unnotified()))
+        if any(host.has_hung_lun and host is not waiter.host and not host.hears(waiter.host)
+               for waiter in self.list_unserved(since) for host in self.cluster.members):
+            await wait_until(lambda: not self.list_unserved(since), EVICTOR_TIMEOUT - PROGRESS_TIMEOUT + LATE_MARGIN)
         for waiter in self.list_unserved(since):
             self.report("G3-not-served", f"{waiter} did not get its lock {phase}")
 
