@@ -180,7 +180,7 @@ static void on_host_timer(struct rf_timer *t, uint64_t now_ns)
 
 	rf_host_name_update(d);
 	rf_restart_check_holder(d);
-	rf_hooks_retry_restart(d->hooks);
+	rf_hooks_check_runner(d->hooks);
 	update_helper_fault(d);
 	d->is_control_full = rf_control_is_full(d->control);
 	for (uint32_t i = 0; i < d->areas; i++)

@@ -43,6 +43,9 @@
  * requests, and the hooks pre-campaign, reconcile, promote, pre-demote, lost and demote.
  */
 #define UNANSWERED_PER_VOLUME 8u
+/* A runner that has work is killed after this many calls of rf_hooks_check_runner() without a
+ * reply. */
+#define SILENT_CHECKS_MAX 6u
 
 /*
  * A request that the hook runner has not answered yet: either a leadership event, such as
@@ -69,6 +72,8 @@ struct rf_hooks {
 	 * started that process.
 	 */
 	pid_t pid;
+	pid_t adopted_pid; /* The ID that such a runner has reported, or 0. */
+	uint32_t silent_checks;
 	bool died;
 	/*
 	 * Number of hooks that were submitted to the hook runner process and have not been
@@ -222,6 +227,11 @@ uint32_t rf_hooks_version(void)
 	       sizeof(struct hook_reply) << 6 ^ sizeof(struct hook_setup_packet);
 }
 
+static void ping_runner(const struct rf_hooks *h)
+{
+	rf_packet_try_send(h->fd, &(uint32_t){HOOK_PING}, sizeof(uint32_t));
+}
+
 void rf_hooks_adopt(struct rf_hooks *h, int fd, uint32_t pending)
 {
 	/*
@@ -233,6 +243,7 @@ void rf_hooks_adopt(struct rf_hooks *h, int fd, uint32_t pending)
 	h->fd = fd;
 	h->pid = 0;
 	h->pending = pending;
+	ping_runner(h);
 	rf_hooks_configure(h, &h->setup);
 }
 
@@ -401,6 +412,10 @@ static void handle_runner_reply(struct rf_hooks *h, const struct hook_reply *r)
 
 	forget_answered(h, r);
 	switch (r->kind) {
+	case HOOK_PONG: /* The runner's children send other replies on their own. */
+		h->silent_checks = 0;
+		h->adopted_pid = r->status;
+		break;
 	case HOOK_DONE:
 		h->pending -= h->pending && r->hook != RF_HOOK_EVENT_HEALTH;
 		o->on_done(o->ctx, r->volume, r->hook, r->epoch, r->status);
@@ -491,6 +506,7 @@ static bool restart_runner(struct rf_hooks *h)
 	dup3(fd, h->fd, O_CLOEXEC);
 	close(fd);
 	h->died = false;
+	h->silent_checks = 0;
 	h->restarted_ns = now_ns;
 	h->ops.on_runner_restart(h->ops.ctx);
 	repeat_unanswered(h);
@@ -505,7 +521,7 @@ static void reap_dead_runner(struct rf_hooks *h)
 }
 
 /*
- * Replaces the socket of a dead runner with an eventfd for rf_hooks_retry_restart(). The
+ * Replaces the socket of a dead runner with an eventfd for rf_hooks_check_runner(). The
  * socket would otherwise wake the event loop continuously.
  */
 static void replace_dead_socket(struct rf_hooks *h)
@@ -518,11 +534,23 @@ static void replace_dead_socket(struct rf_hooks *h)
 	close(fd);
 }
 
-/* The event loop polls the eventfd, so only rf_hooks_dispatch() may replace it. */
-void rf_hooks_retry_restart(struct rf_hooks *h)
+void rf_hooks_check_runner(struct rf_hooks *h)
 {
+	const pid_t pid = h->pid ?: h->adopted_pid;
+
+	/* The event loop polls the eventfd, so only rf_hooks_dispatch() may replace it. */
 	if (h->died)
 		(void)!write(h->fd, &(uint64_t){1}, sizeof(uint64_t));
+	/* The runner enforces the timeouts, so its events would otherwise never end. */
+	if (h->died || !(h->pending || h->count)) {
+		h->silent_checks = 0;
+	} else if (++h->silent_checks == SILENT_CHECKS_MAX && pid > 0) {
+		h->ops.on_line(h->ops.ctx, true, "hook-runner",
+			       "The hook runner does not respond, and is killed.");
+		kill(pid, SIGKILL);
+	} else {
+		ping_runner(h);
+	}
 }
 
 void rf_hooks_dispatch(struct rf_hooks *h)

@@ -231,8 +231,9 @@ uint32_t rf_hooks_version(void);
 /* Returns the number of submitted hooks whose scripts are still queued or running. */
 uint32_t rf_hooks_pending_count(const struct rf_hooks *hooks);
 bool rf_hooks_is_alive(const struct rf_hooks *hooks);
-/* Requests another attempt if the runner has died and could not be restarted. */
-void rf_hooks_retry_restart(struct rf_hooks *hooks);
+/* Call this periodically. It kills a runner that hangs, and retries a restart that has failed.
+ */
+void rf_hooks_check_runner(struct rf_hooks *hooks);
 /*
  * Takes over the previous daemon's hook runner after a restart, and kills the runner that this
  * daemon started. Call this before submitting any hook event.

@@ -31,6 +31,7 @@ enum hook_verb {
 	HOOK_SETUP = 4,
 	HOOK_PREPARE_DEMOTE = 5,
 	HOOK_STOP = 6,
+	HOOK_PING = 7, /* The packet has only the verb. */
 };
 
 struct hook_request {
@@ -86,6 +87,7 @@ enum hook_reply_kind {
 	/* Carries a struct rf_observer_report in the fields hook, epoch, from and text. */
 	HOOK_OBSERVED = 5,
 	HOOK_STOP_REPORT = 6, /* Carries an enum rf_stop_stage in the field hook. */
+	HOOK_PONG = 7,        /* Carries the runner's process ID in the field status. */
 };
 
 struct hook_reply {

@@ -351,6 +351,9 @@ static void read_daemon_requests(void)
 		else if (in.stop.verb == HOOK_STOP &&
 			 (size_t)n == sizeof(in.stop) + in.stop.order.devices_bytes)
 			rf_stopper_handle_packet(&in.stop);
+		else if (in.q.verb == HOOK_PING)
+			rf_runner_reply(
+				&(struct hook_reply){.kind = HOOK_PONG, .status = getpid()});
 		else if (n == sizeof(in.q))
 			enqueue_request(&in.q);
 	if (n == 0 || (errno != EAGAIN && errno != EINTR))

@@ -45,6 +45,14 @@ rm "$LAB/hold-demote"
 must 10 "the other node leads" lab_is_leader $new
 must 5 "the epoch is released" lab_has_logged "$old" " released "
 
+# A stopped runner cannot enforce the timeout of reconcile.
+runner=$(find_runner "$old")
+LAB_PIDS+=("$runner")
+lab_suspend_process "$runner"
+tool $new handover "$LAB_VOLUME" --to "$old" >"$LAB/handover" 2>&1 &
+must 40 "the node with the hung runner leads" lab_is_leader "$old"
+expect "the log reports the hung runner" lab_has_logged "$old" "The hook runner does not respond"
+
 # This runner was forked after the daemon had created its io_uring.
 runner=$(find_runner "$old") || lab_fail "node $old has no hook runner"
 LAB_PIDS+=("$runner")

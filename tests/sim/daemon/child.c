@@ -363,6 +363,9 @@ static void read_child_requests(struct machine *m, struct child *c)
 			serve_fence(m, c, &q.fence);
 		else if (c->kind == CHILD_RUNNER && q.stop.verb == HOOK_STOP)
 			serve_stop(m, &q.stop);
+		else if (c->kind == CHILD_RUNNER && q.hook.verb == HOOK_PING)
+			send_to_daemon(m, c, &(struct hook_reply){.kind = HOOK_PONG},
+				       sizeof(struct hook_reply));
 		else if (c->kind == CHILD_RUNNER)
 			serve_hook(m, &q.hook);
 	}
