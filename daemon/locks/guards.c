@@ -287,6 +287,7 @@ static bool start_guard_work(struct rf_locks *l, struct rf_guard *g, uint32_t wo
 		 rf_error_text(-rc));
 	log_guard_failure(l, g, text);
 	disconnect_guard(l, g);
+	set_guard_busy(l, g, true);
 	retry_later(l, g);
 	return false;
 }

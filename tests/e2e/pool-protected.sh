@@ -40,20 +40,20 @@ kill "${clients[@]}" 2>/dev/null
 await_cause null
 expect_exit 0 tool 1 lock -n "$LAB_POOL" free -- true
 
-find_guard() { pgrep --newest --exact --ns "${LAB_DAEMON[1]}" --nslist net ringfence-cache; }
-
-say "The writeback for a holder hangs."
+say "The guard of a holder hangs, and its successor cannot start."
+guards=$(lab_socket 1).guards
 client_start holder 1
 client_expect holder "set written $EXCLUSIVE $BUFFERED"
-guard=$(find_guard)
-kill -STOP "$guard"
-client_send holder "set written 0"
-await_cause '"locks-blocked"'
-
-say "The hung guard is replaced when the holder has exited."
+kill -STOP "$(print_guards 1 --newest)"
+mv "$guards" "$guards.away"
+touch "$guards"
 client_kill holder
+await_cause '"locks-blocked"'
+expect "the log names the hung guard" lab_has_logged 1 "ringfence-cache of process .* does not run"
+expect_exit 1 tool 2 lock -n "$LAB_POOL" written -- true
+rm "$guards"
+mv "$guards.away" "$guards"
 expect_exit 0 tool 2 lock -w 60 "$LAB_POOL" written -- true
-expect "the log names the guard" lab_has_logged 1 "ringfence-cache .$guard. has not replied"
 await_cause null
 
 say "Node 1 loses the LUN while its path monitor hangs."
