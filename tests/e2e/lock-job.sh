@@ -78,6 +78,9 @@ expect_output 'node1.sock.guards: Failed to create a file: No space left on devi
 expect_exit 75 "${lock[@]}" --no-flush pool0 job true
 expect_output 'node1.sock.guards: Failed to create a file: No space left on device'
 rm "$guards"/filler1
+# The release of the last lock needs a guard, and thus the free inode.
+expect_exit 0 tool 2 lock -w 30 pool0 job true
+must 10 "the guards have exited" eval '! print_guards 1'
 expect_exit 75 "${lock[@]}" pool0 job true
 expect_output 'not started.*node1.sock.guards: Failed to create a file'
 rm "$guards"/filler*

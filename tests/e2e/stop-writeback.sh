@@ -79,6 +79,7 @@ fails() {
 	rm -f "$LAB/small/filler"
 	expect_exit 0 fallocate --punch-hole --length 320M "$LAB/small/data"
 	start_user "$1; cat /dev/zero >small/filler 2>/dev/null || head -c 1M /dev/urandom >&3"
+	expect "$1: the backing filesystem is full" [ "$(stat -f -c %a "$LAB/small")" = 0 ]
 	expect_exit 74 tool 1 resign "$LAB_VOLUME"
 	expect_output "writeback of $LAB_DATA failed"
 	expect "the failure is logged" lab_has_logged 1 "writeback-failed volume=$LAB_VOLUME"
