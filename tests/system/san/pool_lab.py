@@ -7,10 +7,11 @@ from pathlib import Path
 
 import lab
 from arrays import ARRAY
-from lab import HERE, PATH1, TOP, WORK
+from lab import HERE, PATH1, TOP, WORK, require
 from pool_checks import wait_until_started
 
 RELEASES = os.environ.get("RELEASES", "bookworm trixie").split()
+IS_TUNED = os.environ.get("TIMINGS") == "tuned"
 DATA, QUORUM = "/dev/mapper/data", "/dev/mapper/quorum"
 LOG = "/var/log/messages"
 MULTIPATH_CONF = """
@@ -88,8 +89,8 @@ class Machine(lab.DebianGuest):
         ARRAY.wait_for_paths(self)
         self.run("dmsetup mknodes")
 
-    def start_lvmlockd(self, library: str = "/usr/lib/x86_64-linux-gnu/ringfence/lvm") -> None:
-        self.spawn("lvmlockd", f"LD_LIBRARY_PATH={library} lvmlockd --foreground")
+    def start_lvmlockd(self, library: str = "/usr/lib/x86_64-linux-gnu/ringfence/lvm", options: str = "") -> None:
+        self.spawn("lvmlockd", f"LD_LIBRARY_PATH={library} lvmlockd --foreground {options}")
         self.wait_for("lvmlockctl --info")
 
     def resume_lvmlockd(self) -> None:
@@ -106,10 +107,17 @@ class Machine(lab.DebianGuest):
         self.spawn("monitor", "ringfence-lvm monitor")
 
     def start_sanlock(self) -> None:
-        """Start sanlock with its default timeouts. The machines have no watchdog."""
+        """Start sanlock. The machines have no watchdog.
+
+        The tuned watchdog timeout is the shortest that sanlock(8) of 3.9.5 suggests. The I/O timeout is the minimum.
+        """
+        if IS_TUNED:
+            require(self.release != "bookworm", "sanlock 3.8.5 has a fixed watchdog timeout. Set RELEASES=trixie.")
+            self.run("mkdir -p /etc/sanlock")
+            self.write_file("/etc/sanlock/sanlock.conf", "watchdog_fire_timeout = 10\nio_timeout = 1\n")
         self.spawn("sanlock", "sanlock daemon -D -w 0 -U root -G root")
         self.wait_for("sanlock status")
-        self.start_lvmlockd(library="")
+        self.start_lvmlockd(library="", options="--sanlock-timeout 1" if IS_TUNED else "")
 
 
 A, B = Machine(lab.A, RELEASES[0]), Machine(lab.B, RELEASES[-1])

@@ -9,12 +9,14 @@ from contextlib import contextmanager
 
 import pool_lab
 from arrays import ARRAY
+from floor import summarize
 from lab import LAN, WORK, read_setup_commands, require, wait_until
 from pool_checks import (Writer, expect_failure, expect_locked, expect_no_disruption, freeze_and_evict, list_holders,
                          list_locks, read_field, read_key, show, wait_until_started)
 from pool_lab import A, B, DATA, LOG, QUORUM, Machine, on_both
 
 SUSPECT_S = 3.5  # The suspect timeout of the profile `san`.
+ROUNDS = int(os.environ.get("ROUNDS", 1))  # The steps `takeover` and `sanlock` power a host off this often.
 STALL_S = 120
 MANY_LVS = 2000
 UNSETTLED = 1 << 39  # See RF_PR_UNSETTLED.
@@ -363,12 +365,16 @@ def layers() -> None:
 def takeover() -> None:
     """A host dies, and the survivor activates its LV."""
     lock_ms = measure_lock_ms(A)
-    seconds, attempts = measure_takeover_s()
-    FIGURES.write_text(json.dumps([seconds, lock_ms]))
-    print(f"Takeover: {seconds:.2f} s with a suspect timeout of {SUSPECT_S} s. Uncontended lock: {lock_ms:.1f} ms.")
-    B.start_ringfence()
-    start_vg(B)
-    require(attempts == 1, "The first lvchange failed.")
+    samples = []
+    for _ in range(ROUNDS):
+        seconds, attempts = measure_takeover_s()
+        samples.append(seconds)
+        B.start_ringfence()
+        start_vg(B)
+        require(attempts == 1, "The first lvchange failed.")
+    FIGURES.write_text(json.dumps([samples, lock_ms]))
+    print(f"Takeover: {summarize(samples)} with a suspect timeout of {SUSPECT_S} s.")
+    print(f"Uncontended lock: {lock_ms:.1f} ms.")
 
 
 @step
@@ -411,11 +417,16 @@ def to_sanlock() -> None:
 def sanlock() -> None:
     """Repeat the measurements of `takeover` with sanlock, between `to-sanlock` and `from-sanlock`."""
     require(FIGURES.exists() and A.succeeds("sanlock status"), "Run the steps `takeover` and `to-sanlock` first.")
-    own_seconds, own_lock_ms = json.loads(FIGURES.read_text())
+    own_samples, own_lock_ms = json.loads(FIGURES.read_text())
     lock_ms = measure_lock_ms(A)
-    seconds, _ = measure_takeover_s()
-    B.start_sanlock()
-    print(f"Takeover: sanlock {seconds:.1f} s, ringfence {own_seconds:.2f} s, ratio {seconds / own_seconds:.1f}.")
+    samples = []
+    for index in range(ROUNDS):
+        if index:
+            start_vg(B)
+        samples.append(measure_takeover_s()[0])
+        B.start_sanlock()
+    print(f"Takeover: sanlock {summarize(samples)}, ringfence {summarize(own_samples)}, "
+          f"ratio {statistics.median(samples) / statistics.median(own_samples):.1f}.")
     print(f"Uncontended lock: sanlock {lock_ms:.1f} ms, ringfence {own_lock_ms:.1f} ms.")
 
 
