@@ -6,10 +6,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "doctor.h"
+#include "daemon/lib/sys/process.h"
+#include "tools/common/tool.h"
 #include "tools/cli/lib/checks/array_test.h"
 #include "daemon/lib/format/fence_caps.h"
 #include "daemon/lib/inflight/transport.h"
@@ -20,15 +25,55 @@
 /* A failover that is in progress should complete within this number of seconds. */
 #define TAKEOVER_S 1u
 
-/* Tests a device of the volume and reports the findings. If the volume does not use
- * reservations, the limitations of the array become DOCTOR_SKIP. */
-static void probe_reservations(struct array_probe *t, const struct rf_config_volume *v,
-			       const char *device, uint32_t grace_ms)
+/* The devices of a volume are examined by up to this many processes at a time. */
+#define PROBES_MAX 8u
+
+struct device_probe {
+	pid_t pid; /* The process that stores `result`; 0 = none was started. */
+	bool is_done;
+	struct array_probe result;
+};
+
+static void start_probe(struct device_probe *p, const char *device, bool is_pool)
+{
+	pid_t pid;
+
+	fflush(NULL);
+	pid = rf_fork(&(struct rf_child){.death_signal = SIGKILL});
+	if (pid) {
+		p->pid = pid;
+		return;
+	}
+	array_probe_run(&p->result, device, is_pool);
+	p->is_done = true;
+	_exit(0);
+}
+
+/* Returns the result for device `k`, and keeps the probes of the following devices running. */
+static struct array_probe *await_probe(struct device_probe *probes, const struct rf_config *c,
+				       const struct rf_config_volume *v, uint32_t k)
+{
+	const char *device = rf_config_device(c, v, k);
+	struct device_probe *p = &probes[k];
+
+	worker_set_activity(device, "testing persistent reservations");
+	for (uint32_t n = k + 1; n < v->devices && n < k + PROBES_MAX; n++)
+		if (!probes[n].pid)
+			start_probe(&probes[n], rf_config_device(c, v, n), v->is_pool);
+	if (p->pid > 0)
+		waitpid(p->pid, NULL, 0);
+	if (!p->is_done)
+		array_probe_run(&p->result, device, v->is_pool);
+	return &p->result;
+}
+
+/* Reports the findings for a device. If the volume does not use reservations, the limitations
+ * of the array become DOCTOR_SKIP. */
+static void report_reservations(struct array_probe *t, const struct rf_config_volume *v,
+				const char *device, uint32_t grace_ms)
 {
 	bool needed = rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE);
 
-	worker_set_activity(device, "testing persistent reservations");
-	array_probe_run(t, device, v->is_pool);
 	if (needed && t->holder != ARRAY_HOLDER_UNKNOWN) {
 		struct rf_array array;
 
@@ -187,18 +232,23 @@ void doctor_check_reservations(struct doctor *d)
 		uint32_t number;
 		bool is_known = needed && d->area[v->area].is_usable &&
 				doctor_find_volume(d, v, &number);
+		const size_t bytes = RF_DEVICES_MAX * sizeof(struct device_probe);
+		struct device_probe *probes = mmap(NULL, bytes, PROT_READ | PROT_WRITE,
+						   MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
+		check_alloc(probes == MAP_FAILED ? NULL : probes);
 		for (uint32_t k = 0; k < v->devices; k++) {
 			const char *device = rf_config_device(&d->config, v, k);
-			struct array_probe t;
+			struct array_probe *t = await_probe(probes, &d->config, v, k);
 
-			probe_reservations(&t, v, device, set->area.super.timing.grace_ms);
+			report_reservations(t, v, device, set->area.super.timing.grace_ms);
 			if (needed)
 				check_multipath(device);
 			if (is_known && v->is_pool)
-				check_pool_keys(set, device, &t);
+				check_pool_keys(set, device, t);
 			else if (is_known)
-				check_reservation_holder(set, number, device, t.holder);
+				check_reservation_holder(set, number, device, t->holder);
 		}
+		munmap(probes, bytes);
 	}
 }
