@@ -16,9 +16,7 @@ block=$((LAB_OFFSET / 4096 + 8))
 
 # put NODE WORD: a block of this word by its own path, through to the disk.
 put() {
-	yes "$2" | head -c 4096 >"$LAB/$2"
-	dd if="$LAB/$2" of="${LAB_PATH_DEV[$1]}" bs=4096 seek=$block count=1 oflag=direct \
-		conv=notrunc status=none
+	lab_write_block "${LAB_PATH_DEV[$1]}" $block "$2"
 }
 on_disk() {
 	dd if="$LAB_DISKS/shared" bs=4096 skip=$block count=1 status=none | head -n 1

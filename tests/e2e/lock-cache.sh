@@ -85,7 +85,7 @@ expect_exit 74 tool 1 lock pool0 data "${put[@]}" "${lun[1]}" lost
 expect_output "${lun[1]}: Failed to flush the page cache"
 
 say "A failed writeback is reported even if another program has received the error."
-expect_exit 74 tool 1 lock pool0 data -c "${put[*]} ${lun[1]} lost; ! sync ${lun[1]}"
+expect_exit 74 tool 1 lock pool0 data -c "${put[*]} ${lun[1]} lost; ! sync -d ${lun[1]}"
 say "The writes of the command are confirmed although a child keeps the lock."
 expect_exit 74 tool 1 lock pool0 data -c "${put[*]} ${lun[1]} lost; read line <$LAB/go >/dev/null 2>&1 &"
 expect_output "${lun[1]}: Failed to flush the page cache.* Buffered writes may be lost"
@@ -96,13 +96,13 @@ say "The error also survives a restart of the daemon, and is reported for a part
 # After a failed unlock, the daemon releases the lock only when its own writeback has succeeded.
 client_expect a "set data $EXCLUSIVE $((BUFFERED | AWAIT))"
 "${put[@]}" "${lun[1]}" lost
-expect_exit 1 sync "${lun[1]}"
+expect_exit 1 sync -d "${lun[1]}"
 restart_daemon USR2 1
 client_expect a "set data 0" EREMOTEIO
 client_expect a "set data 0"
 lab_path_repair 1
 lab_path_fail 3 write
-expect_exit 74 tool 1 lock pool0 data -c "${put[*]} ${parted[1]} lost; ! sync ${parted[1]}"
+expect_exit 74 tool 1 lock pool0 data -c "${put[*]} ${parted[1]} lost; ! sync -d ${parted[1]}"
 lab_path_repair 3
 
 say "The caches are flushed although the job does not see the configured name of the LUN."

@@ -27,7 +27,8 @@ standby=$((3 - LAB_LEADER))
 
 # expect_hook_cure EVENT VERDICT MESSAGE: install a hook with a syntax error, and correct it.
 expect_hook_cure() {
-	printf '#!/bin/sh\n# ringfence-events: %s\nif true; then :\n' "$1" | install -m 755 /dev/stdin "$LAB/hooks$standby/own"
+	printf '#!/bin/sh\n# ringfence-events: %s\nif true; then :\n' "$1" >"$LAB/hook"
+	install -m 755 "$LAB/hook" "$LAB/hooks$standby/own"
 	lab_await_verdict "$2"
 	expect_exit 0 tool $standby status
 	expect_output "$3: The hook own cannot run"

@@ -50,7 +50,7 @@ END
 # map_lun HOST WWID DEVICE [ALIAS]: present a loop device to a host, with the links that udev creates.
 map_lun() {
 	# shellcheck disable=SC2046 # the major and the minor number
-	on "$1" test -b "$3" || on "$1" mknod "$3" b $(stat -c "0x%t 0x%T" "$3")
+	on "$1" test -b "$3" || on "$1" mknod "$3" b $(stat -c "%Hr %Lr" "$3")
 	on "$1" ln -sf "$3" "/dev/disk/by-id/dm-uuid-mpath-$2"
 	[ -z "${4-}" ] || on "$1" ln -sf "$3" "/dev/mapper/$4"
 }

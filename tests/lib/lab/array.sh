@@ -75,8 +75,7 @@ lab_has_no_key() {
 
 # lab_write NODE [LUN]: succeed if a write of the node to the first block lands.
 lab_write() {
-	printf 'node %s\n' "$1" |
-		dd "of=$LAB/host$1/${2:-data}" bs=4k conv=sync oflag=direct status=none 2>>"$LAB/write.log"
+	lab_write_block "$LAB/host$1/${2:-data}" 0 "node $1" 2>>"$LAB/write.log"
 }
 
 # lab_expect_writes NODE [LUN]: fail the test unless the node can write through each of its paths in use.

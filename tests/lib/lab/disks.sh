@@ -60,6 +60,18 @@ lab_disk() {
 	LAB_DEV=$LAB_LOOP
 }
 
+# lab_write_block DEVICE NUMBER LINE: write a block of 4 KiB with direct I/O, and fail if the device does.
+# The dd(1) of uutils 0.12 cannot do this, because it repeats a failed write through the page cache.
+lab_write_block() {
+	python3 -ISc 'import mmap, os, sys
+block = mmap.mmap(-1, 4096)
+block.write(sys.argv[3].encode() + b"\n")
+try:
+    os.pwrite(os.open(sys.argv[1], os.O_WRONLY | os.O_DIRECT), block, 4096 * int(sys.argv[2]))
+except OSError as error:
+    sys.exit(f"{sys.argv[1]}: {error.strerror}")' "$@"
+}
+
 # ---- quorum areas ----
 
 # lab_run_format ARGUMENT...: run `ringfence format` on a host that has the disks.
