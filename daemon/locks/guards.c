@@ -231,6 +231,8 @@ static int connect_guard(struct rf_locks *l, struct rf_guard *g)
 	}
 	g->fd = fd;
 	g->is_new = is_new;
+	/* No client has seen the error with which a successor starts. */
+	g->is_error_seen &= !is_new;
 	if (is_new && !l->guards.ordered_ns)
 		l->guards.ordered_ns = rf_loop_clock_ns();
 	if (is_new && id.is_successor && !g->was_replaced)

@@ -99,6 +99,10 @@ client_expect a "set data $EXCLUSIVE $((BUFFERED | AWAIT))"
 expect_exit 1 sync -d "${lun[1]}"
 restart_daemon USR2 1
 client_expect a "set data 0" EREMOTEIO
+say "The error that was delivered does not count for the successor of a killed guard."
+print_guards 1 | xargs kill -KILL
+must 30 "the guard is replaced" lab_has_logged 1 'gets a new ringfence-cache'
+client_expect a "set data 0" EREMOTEIO
 client_expect a "set data 0"
 lab_path_repair 1
 lab_path_fail 3 write
