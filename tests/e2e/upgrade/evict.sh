@@ -11,7 +11,7 @@ build_old
 lab_begin_pool 2 --lease 5s --in-flight 5s --suspect 2s --isolation 4s
 LAB_PROGRAM=('' "$old_bin/ringfenced" "$old_bin/ringfenced")
 lab_start_pool 1 2
-hold_lock 2 job
+as_old hold_lock 2 job
 lab_kill_with_holder 2
 # With fence = expiry, the command can never verify the stop, so only the eviction is checked.
 "$LAB_BIN/ringfence" --socket "$(lab_socket 1)" fence 2 --wait --timeout 5min "$LAB_AREA" >"$LAB/fence.log" 2>&1 &

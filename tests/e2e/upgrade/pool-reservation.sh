@@ -25,7 +25,8 @@ lab_expect_writes 3
 
 lab_path_stall 3
 expect_exit 0 tool 1 lock -w 60 "$LAB_POOL" lock3 true
-lab_expect_fenced 3
+# The old release may remove its own key first. The array would then report a rejected write as a violation.
+expect "node 3 has lost its key" lab_has_no_key 3
 expect_holder_exit 110
 lab_path_resume 3
 must 60 "the old host rejoins" lab_is_in_pool 3
