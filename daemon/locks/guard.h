@@ -28,7 +28,7 @@ struct rf_guard_identity {
 	bool has_byte; /* The session's program locks a byte of RF_CTL_SESSIONS_SUFFIX. */
 	/* An earlier guard of the session is lost, and with it any write error that it has
 	 * received. */
-	bool is_successor;
+	bool is_replacement;
 	char pool[RF_NAME_BYTES];
 	char socket[sizeof(((struct sockaddr_un *)0)->sun_path)];
 };

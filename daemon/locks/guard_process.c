@@ -313,7 +313,8 @@ static void close_standard_streams(void)
 	 */
 	if (poll(&(struct pollfd){.fd = connection}, 1, 0))
 		_exit(0);
-	if (id->is_successor)
+	/* Only the lost guard could have confirmed the earlier writes (rule LOCK_WRITEBACK). */
+	if (id->is_replacement)
 		strcpy(g.luns.write_error,
 		       "The process " RF_GUARD_NAME
 		       " was replaced, so a write error may have gone unnoticed.");

@@ -206,8 +206,9 @@ static int connect_guard(struct rf_locks *l, struct rf_guard *g)
 	const uint32_t slot = (uint32_t)(g - l->guards.guard);
 	struct rf_guard_identity id = {
 		.session = s->id,
-		.is_successor = s->flags & RF_SESSION_BUFFERED && get_pool_config(l)->devices &&
-				rf_owners_has_locks(l->arbiter.owners, slot, true),
+		.is_replacement = s->flags & RF_SESSION_BUFFERED &&
+				  get_pool_config(l)->devices &&
+				  rf_owners_has_locks(l->arbiter.owners, slot, true),
 		.lease_ms = l->area->area.super.timing.lease_ms,
 		.has_byte = s->has_byte};
 	struct epoll_event e = {.events = EPOLLIN, .data.u32 = slot};
@@ -231,18 +232,19 @@ static int connect_guard(struct rf_locks *l, struct rf_guard *g)
 	}
 	g->fd = fd;
 	g->is_new = is_new;
-	/* No client has seen the error with which a successor starts. */
+	/* A replacement starts with an error that no client has received (rule LOCK_WRITEBACK).
+	 */
 	g->is_error_seen &= !is_new;
 	if (is_new && !l->guards.ordered_ns)
 		l->guards.ordered_ns = rf_loop_clock_ns();
-	if (is_new && id.is_successor && !g->was_replaced)
+	if (is_new && id.is_replacement && !g->was_replaced)
 		rf_log(RF_LOG_WARNING,
 		       "pool %s: Process %u gets a new " RF_GUARD_NAME
 		       " process. Its next release "
 		       "fails, because a write error may have gone unnoticed. Check the kernel "
 		       "log for lost writes.",
 		       l->name, s->pid);
-	g->was_replaced |= is_new && id.is_successor;
+	g->was_replaced |= is_new && id.is_replacement;
 	schedule_guard_check(l);
 	return 0;
 }

@@ -99,7 +99,7 @@ client_expect a "set data $EXCLUSIVE $((BUFFERED | AWAIT))"
 expect_exit 1 sync -d "${lun[1]}"
 restart_daemon USR2 1
 client_expect a "set data 0" EREMOTEIO
-say "The error that was delivered does not count for the successor of a killed guard."
+say "The replacement of a killed guard fails the release, although the client has just received an error."
 print_guards 1 | xargs kill -KILL
 must 30 "the guard is replaced" lab_has_logged 1 'gets a new ringfence-cache'
 client_expect a "set data 0" EREMOTEIO

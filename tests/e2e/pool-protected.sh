@@ -40,7 +40,7 @@ kill "${clients[@]}" 2>/dev/null
 await_cause null
 expect_exit 0 tool 1 lock -n "$LAB_POOL" free -- true
 
-say "The guard of a holder hangs, and its successor cannot start."
+say "The guard of a holder hangs, and its replacement cannot start."
 guards=$(lab_socket 1).guards
 client_start holder 1
 client_expect holder "set written $EXCLUSIVE $BUFFERED"
