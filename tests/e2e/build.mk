@@ -190,6 +190,7 @@ E2E_TESTS := \
 	tests/e2e/lock-cache.sh \
 	tests/e2e/lock-flock.sh \
 	tests/e2e/lock-fork.sh \
+	tests/e2e/doctor-devices.sh \
 	tests/e2e/lock-guard.sh \
 	tests/e2e/lock-job.sh \
 	tests/e2e/lock-waiters.sh \
