@@ -8,6 +8,7 @@
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry
+lab_require_programs python3
 lab_begin 2 --quorum survivors
 for i in 1 2; do
 	lab_path $i
