@@ -16,7 +16,8 @@ lab_conf 1 >"$LAB/node1.conf"
 lab_array refuse 1 lun10 read-keys
 
 # shellcheck disable=SC2086 # The variable holds several words.
-${LAB_ENTER[1]} "$LAB_BIN/ringfence" --json --socket "$(lab_socket 1)" doctor --config "$LAB/node1.conf" >"$LAB/report" 2>"$LAB/errors"
+unshare --mount ${LAB_ENTER[1]} "$LAB_BIN/ringfence" --json --socket "$(lab_socket 1)" \
+	doctor --config "$LAB/node1.conf" >"$LAB/report" 2>"$LAB/errors"
 expect "the report is one document" [ "$(jq -s length "$LAB/report")" = 1 ]
 
 list_luns() { # VERDICT
