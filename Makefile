@@ -10,7 +10,7 @@
 # Each variant has its own directory under build/. A fragment (build.mk) describes what one
 # part of the tree builds, with the functions rf_archive, rf_program, rf_plugin and rf_test below.
 
-VERSION := 0.4.0
+VERSION := 0.5.0
 
 ifeq ($(origin CC),default)
 CC := gcc

@@ -30,7 +30,7 @@ module_exit(rf_exit);
 
 MODULE_DESCRIPTION("device-mapper gate that rejects the writes of a former leader");
 MODULE_AUTHOR("the ringfence maintainers");
-MODULE_VERSION("0.4.0");
+MODULE_VERSION("0.5.0");
 MODULE_LICENSE("GPL");
 MODULE_ALIAS("dm-" RF_GATE_TARGET);
 MODULE_SOFTDEP("pre: crc32c");

@@ -2,7 +2,7 @@
 ---
 namespace: ringfence
 name: ha
-version: 0.4.0
+version: 0.5.0
 description: Set up ringfence clusters without ssh between their hosts
 readme: README.md
 authors:

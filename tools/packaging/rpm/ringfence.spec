@@ -19,7 +19,7 @@
 %global make_flags EXTRA_CFLAGS=-Wno-error PANDOC=no-pandoc %{?with_static_sodium:STATIC_SODIUM=1}
 
 Name:           ringfence
-Version:        0.4.0
+Version:        0.5.0
 Release:        1%{?dist}
 Summary:        Leader election and fencing for shared block devices
 License:        GPL-2.0-or-later
@@ -283,6 +283,9 @@ systemctl daemon-reload || :
 %files ansible -f ringfence-ansible.files
 
 %changelog
+* Sat Jan 09 2027 ringfence maintainers <ringfence@example.org> - 0.5.0-1
+- See ringfence-upgrade(7) for the changes that affect administrators.
+
 * Fri Jan 01 2027 ringfence maintainers <ringfence@example.org> - 0.4.0-1
 - See ringfence-upgrade(7) for the changes that affect administrators.
 
