@@ -88,9 +88,8 @@ static const char *fixed_reason_text(enum rf_wait_reason why)
 		return "This node is paused. Run `ringfence resume`, or `ringfence admit` "
 		       "after a drain.";
 	case RF_WAIT_UNHEALTHY:
-		return "This node does not campaign for leadership because its health command "
-		       "fails. Run the `command` of the [health] section manually to find the "
-		       "cause.";
+		return "This node does not campaign because its health command fails or its "
+		       "gateway does not reply. `ringfence status` names the cause.";
 	case RF_WAIT_ROLLBACK:
 		return "The quorum disks were rolled back and have lost recent writes, for "
 		       "example because a snapshot was restored. Run `ringfence doctor`.";

@@ -185,8 +185,8 @@ static void operator_settings(void **state)
 
 	c->admin.is_unhealthy = true;
 	says(c, "barred",
-	     "This node does not campaign for leadership because its health command fails. "
-	     "Run the `command` of the [health] section manually to find the cause.");
+	     "This node does not campaign because its health command fails or its gateway does "
+	     "not reply. `ringfence status` names the cause.");
 	c->admin.is_paused = true;
 	says(c, "paused",
 	     "This node is paused. Run `ringfence resume`, or `ringfence admit` after a "
