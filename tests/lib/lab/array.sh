@@ -86,11 +86,16 @@ lab_expect_writes() {
 	done
 }
 
-# lab_expect_fenced NODE [LUN]: fail the test if the node can write through any of its paths.
+# lab_expect_fenced NODE [LUN]: fail the test unless the fence rejects the node's writes through each of its paths.
+# That is a reservation conflict, or EPERM from a path that the node's fencer has made read-only.
 lab_expect_fenced() {
-	local n
+	local n before error
 	for ((n = 0; n < LAB_ARRAY_PATHS; n++)); do
+		before=$(lab_array count-rejected-writes "$1" "${2:-data}")
 		! lab_write "$@" || lab_fail "a write of the fenced node $1 has landed"
+		error=$(tail -n 1 "$LAB/write.log")
+		(($(lab_array count-rejected-writes "$1" "${2:-data}") > before)) || [[ $error = *'not permitted' ]] ||
+			lab_fail "a write of node $1 has failed, but not at the fence: $error"
 	done
 }
 

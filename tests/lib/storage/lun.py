@@ -8,6 +8,7 @@ import functools
 import mmap
 import os
 import time
+from collections import Counter
 from collections.abc import Callable
 from ctypes import c_bool, c_char_p, c_int, c_uint, c_uint64, c_void_p
 from dataclasses import dataclass
@@ -124,6 +125,7 @@ class Lun:
         self.medium = mmap.mmap(-1, DISK_BYTES, mmap.MAP_PRIVATE)
         self.nodes: list[int] = []  # Holds the node of each nexus.
         self.on_write: Callable[[bytes, bool], None] = lambda data, has_landed: None  # False means a conflict.
+        self.rejected_writes: Counter[int] = Counter()  # Holds the number of reservation conflicts for each node.
         self.write_us = 0  # The back end needs this time for each write, and takes one at a time.
         self.busy_until = 0
         self.stalling_nodes: set[int] = set()  # The writes of these nodes stall in the back end.
@@ -201,6 +203,7 @@ class Lun:
 
         if index == -SAM_CONFLICT:
             self.judge.check_rejection(write)
+            self.rejected_writes[write.node] += 1
             self.on_write(write.data, False)
             reply(errno.EBADE, b"")
         elif index < 0:  # The task set is full.
