@@ -156,7 +156,7 @@ $(call rf_needs,demo,demo)
 $(call rf_needs,san lab,bench-peers)
 $(call rf_needs,san,bench-outage)
 # $(call rf_selection,GOAL) names the suites that a goal runs, or a column of tests/suites.
-rf_selection = $(if $(filter check,$(1)),$(or $(SUITES),check),$(1:check-release=release))
+rf_selection = $(if $(filter check,$(1)),$(or $(SUITES),check),$(1:check-release=$(FIRST) release))
 rf_suite_groups = $(shell awk -v name='$(1)' 'BEGIN { column["check"] = 2; column["ci"] = 3; column["release"] = 4 } \
 	/^[a-z]/ && (name in column ? $$column[name] != "-" : $$1 == name) { print $$7 }' tests/suites)
 rf_package_groups := $(sort $(foreach goal,$(MAKECMDGOALS),$(rf_packages_$(goal)) \
