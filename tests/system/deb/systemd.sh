@@ -279,8 +279,14 @@ lead_here "after the watchdog"
 in_machine sh -c 'echo "# mine" >>/etc/ringfence/ringfence.conf && echo "# mine" >>/etc/ringfence/hooks.d/50-systemd'
 old=$(daemon_pid)
 epoch=$(epoch_here)
-# What is refused does not take a daemon away that runs.
+# A mistake in the configuration stops an upgrade only if the host has no last valid configuration.
 in_machine sh -c 'printf "[health]\ninterval = sometimes\n" >/etc/ringfence/conf.d/health.conf'
+expect_exit 0 in_machine /var/lib/dpkg/info/ringfence.postinst configure 0.4.0
+expect "the daemon was restarted" [ "$(daemon_pid)" != "$old" ]
+must 20 "it leads with the last valid configuration" leads_here
+expect "the epoch is kept" [ "$(epoch_here)" = "$epoch" ]
+old=$(daemon_pid)
+expect_exit 0 in_machine rm -r /var/lib/ringfence/config-last-valid
 expect_exit 0 in_machine /var/lib/dpkg/info/ringfence.postinst configure 0.4.0
 grep -q 'health.conf:2: Invalid interval' "$LAB/out" || lab_fail "postinst: $(cat "$LAB/out")"
 expect_exit 1 in_machine sh -c 'dpkg -i /mnt/lab/next/ringfence_*.deb'

@@ -80,8 +80,14 @@ machine_configure
 expect_exit 0 in_machine systemctl enable --now ringfenced.service
 must 20 "it leads" leads_here
 
+# A mistake in the configuration stops an upgrade only if the host has no last valid configuration.
 old=$(property ringfenced.service MainPID)
 in_machine sh -c 'printf "[health]\ninterval = sometimes\n" >/etc/ringfence/conf.d/health.conf'
+rpm_there --reinstall "now/ringfence-$version-*.$(uname -m).rpm"
+must 20 "it leads with the last valid configuration" leads_here
+expect "the daemon was restarted" [ "$(property ringfenced.service MainPID)" != "$old" ]
+old=$(property ringfenced.service MainPID)
+expect_exit 0 in_machine rm -r /var/lib/ringfence/config-last-valid
 in_machine sh -c "cd /mnt/lab && rpm --nodeps -U next/ringfence-$next-*.rpm" >"$LAB/out" 2>&1 &&
 	lab_fail "the upgrade accepted an invalid configuration"
 expect "a refused configuration is named" grep -q 'health.conf:2: Invalid interval' "$LAB/out"
