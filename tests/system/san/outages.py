@@ -11,7 +11,7 @@ from floor import Floor, empty_log
 from lab import A, B, LAN, Host, read_setup_commands, require
 
 # Each phase of a failover ends with the last journal line of the new leader that matches its pattern.
-# The address starts in parallel with the mount.
+# The journal stamps a line when it reads it, so the lines of two programs can appear in the wrong order.
 PHASES = {
     "decide": r"ringfenced\S* decided ",
     "fence": r"ringfenced\S* active ",
@@ -74,8 +74,7 @@ class Bench:
         self.client.wait_for_write(trial.standby)
         end = self.client.find_first_write(trial.standby, start)
         begin = max(ack.received for ack in self.client.acks if ack.received < end)
-        times = read_journal_times(trial.standby, PHASES) | {"service": end}
-        phases = {name: later - earlier for (name, later), earlier in zip(times.items(), [begin, *times.values()])}
+        phases = {name: at - begin for name, at in read_journal_times(trial.standby, PHASES).items()}
         return Sample(title, end - begin, floor, phases)
 
 
