@@ -154,6 +154,7 @@ $(call rf_unit_test,cli,test_lock_record.c)
 $(B)/tests/lock-record: private LDLIBS += -Wl,--wrap=pread
 
 $(call rf_unit_test,library,test_library.c)
+$(call rf_unit_test,library,test_lock_isolation.c)
 
 $(call rf_unit_test,lvm,test_lvm.c)
 $(call rf_unit_test,lvm,test_lvmlockd_calls.c)
