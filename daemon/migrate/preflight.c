@@ -97,8 +97,8 @@ static enum rf_consent run_preflight_checks(struct daemon *d, const struct rf_co
 		if (r->record.to.path[i][0] && !(r->new_area.present >> i & 1))
 			return NACK(s, RF_CONSENT_NO_DISKS,
 				    "The new quorum disk %s is missing on this host, or the "
-				    "path refers to another device. Attach the disk, or create "
-				    "a link to it in " RF_DISK_LINKS,
+				    "path refers to another device. Attach the disk, or link "
+				    "to it in " RF_DISK_LINKS,
 				    r->record.to.path[i]);
 	if (!r->old_area.present ||
 	    !rf_switch_can_read_old_area(&r->old_area.store, RF_ALL_DISKS, s->new_area))
