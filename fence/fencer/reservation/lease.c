@@ -124,9 +124,12 @@ void rf_pr_evict(struct rf_pr *p, uint32_t node, uint64_t epoch, uint64_t eviden
 	     step++)
 		if (advance_eviction(p, e, a) != RF_PR_CONTINUE)
 			break;
-	/* No program uses a LUN that is added to a running volume before its GRANT. */
-	if (a->result == RF_FENCE_OK && p->may_be_missing &&
-	    RF_FENCE_OPENED_EPOCH(evidence) == epoch)
+	/*
+	 * No program uses a LUN that is added to a running volume before its GRANT. That goes
+	 * to the next fencer, which may allow missing devices and then reads the flag
+	 * (resume_epoch).
+	 */
+	if (a->result == RF_FENCE_OK && !p->is_pool && RF_FENCE_OPENED_EPOCH(evidence) == epoch)
 		p->ops->set_read_only(p->dev, false);
 }
 
