@@ -53,8 +53,8 @@ early_write() {
 # Node 1 loses both paths to the data, and multipath queues a write. Node 2 leads and writes. The
 # paths come back, and node 1 claims again before multipathd has reinstated them. It must not
 # register until the queued write has been rejected, and it must be able to lead afterwards.
-leads_again() { # [FENCE DEVICE]
-	local fence=${1:-reservation} device=${2:-$MP}
+leads_again() { # [FENCE DEVICE STEP]
+	local fence=${1:-reservation} device=${2:-$MP} step=${3:-claim_with_queued_write}
 	setup "$MP" "$fence" "multipath '1 queue_if_no_path'" || return
 	# A node that has noticed the failed paths does not claim. It can claim before its next check of them.
 	run_or_fail 1 "signal_path_monitor STOP" || return
@@ -62,11 +62,8 @@ leads_again() { # [FENCE DEVICE]
 	await "multipath fails both paths" 20 on 1 "dmsetup status mp | grep -q ' F .* F '" || return
 	note "node 1 has lost its paths; multipath queues its write"
 	hand_over 1 2 && new_writes "$device" && run_or_fail 1 "paths running" || return
-	await "node 1 follows" 30 follows 1 || return
 	seen[1]=$(vm_read_output 1 | wc -l)
-	await "node 1 claims again" 40 claims_after_handover || return
-	await "the takeover of node 1 ends" 30 has_taken_or_refused 1 || return
-	quote 1 'reservation epoch=|way=(grant|evict)' | head -n 2
+	"$step" || return
 	run_or_fail 1 "signal_path_monitor CONT" || return
 	run_or_fail 1 reinstate && note "the paths of node 1 are reinstated" && old_ends || return
 	await "a node leads" 40 eval 'leads 1 || leads 2' || return
@@ -74,12 +71,23 @@ leads_again() { # [FENCE DEVICE]
 	note "node 1 leads again"
 	verdict
 }
+claim_with_queued_write() {
+	await "node 1 follows" 30 follows 1 || return
+	await "node 1 claims again" 40 claims_after_handover || return
+	await "the takeover of node 1 ends" 30 has_taken_or_refused 1 || return
+	quote 1 'reservation epoch=|way=(grant|evict)' | head -n 2
+}
 claims_after_handover() {
 	on 2 "tool handover vol0 --to 1 >/dev/null 2>&1 &"
 	wait_until 1 logged 1 ' decided volume=vol0 '
 }
-# The same behind a gate. The registration comes before the gate is asked for the new epoch.
-leads_again_gate() { leads_again "reservation, gate" "$GATE"; }
+# The same behind a gate. Node 1 does not even claim until the gate has drained (rule PR_CLOSED).
+leads_again_gate() { leads_again "reservation, gate" "$GATE" stay_undrained; }
+stay_undrained() {
+	run_or_fail 2 "! tool handover vol0 --to 1" || return
+	run_or_fail 1 "tool status | grep -q ' closing '" || return
+	note "node 1 refuses the volume while its gate has a write in flight"
+}
 
 # ---- reservations that the hosts do not share ----
 
