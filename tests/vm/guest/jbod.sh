@@ -5,7 +5,9 @@
 . ./jbodlib.sh
 last=$(sed -n 's/.*rf.luns=\([0-9]*\).*/\1/p' /proc/cmdline)
 last=${last:-20}
-mkdir -p /run /var/run /var/lib/ringfence
+# The array and both hosts share one emulated CPU, and each fencer polls every disk.
+SLOW=$((3 * SLOW))
+mkdir -p /run /var/run /var/lib/ringfence /dev/ringfence
 
 # configure HOST N...: write the configuration of a host that lists these disks.
 configure() {
@@ -18,21 +20,23 @@ configure() {
 		for n in "$@"; do echo "device = /dev/host$host/$n"; done
 	} >/tmp/$host.conf
 }
-# Host 2 has its own /run, because its fencer would otherwise close the maps of the service on host 1.
+# Host 2 must not see the service on host 1. It would close the maps of that service, and wait for its stop.
 start_host() {
-	setsid unshare -m sh -c '[ $0 = 1 ] || mount -t tmpfs run /run
+	setsid unshare -m sh -c '[ $0 = 1 ] || { mount -t tmpfs run /run && mount -t tmpfs links /dev/ringfence; }
 		exec ringfenced --config /tmp/$0.conf --socket /tmp/$0.sock' $1 >>/tmp/$1.log 2>&1 &
 	echo $! >/tmp/$1.pid
 }
 tool() { ringfence --socket /tmp/$1.sock $2 >/tmp/out 2>&1; }
 leads() { tool $1 "is-leader pool"; }
 shows() { tool $1 status; grep -q "$2" /tmp/out; }
-is_clean() { shows $1 pool && ! grep -q 'device-missing\|unsafe-fence' /tmp/out; }
+# The status shows only the most serious fault, and this one is always present.
+is_clean() { shows $1 'pool: array-untested' && ! grep -q 'device-missing\|unsafe-fence' /tmp/out; }
 try_write() { rfvm io /dev/host$1/$2 write 0 $1; }
 can_write() { [ "$(try_write $1 $2)" = ok ]; }
 count_writable() { for n in $(seq $last); do try_write $1 $n; done 2>&1 | grep -c '^ok'; }
 # Open or refresh the devices of a service on host 1, without udev.
-start_devices() { RINGFENCE_SOCKET=/tmp/1.sock rf-step devices-start app volume=pool unit=app >/tmp/out 2>&1; }
+step() { RINGFENCE_SOCKET=/tmp/1.sock rf-step $1 app volume=pool unit=app >/tmp/out 2>&1; }
+start_devices() { step devices-start; }
 write_link() { rfvm io /dev/ringfence/pool/$1 write 0 1; }
 # await NAME COMMAND...: wait until the command succeeds, and end the test if it does not.
 await() {
@@ -42,7 +46,7 @@ await() {
 		[ "$(uptime_cs)" -lt $end ] && usleep 300000 && continue
 		not_ok "$name"
 		cat /tmp/out
-		for host in 1 2; do grep -v 'is reserved on' /tmp/$host.log | tail -n 20; done
+		for host in 1 2; do grep -v '^ringfence-fencer: reservation' /tmp/$host.log | tail -n 60; done
 		exit 1
 	done
 	ok "$name"
@@ -98,9 +102,10 @@ set_disk_state 2 2 running
 await "the returned disk becomes writable" can_write 2 2
 is "the former leader is fenced there by then" EBADE "$(try_write 1 2)"
 configure 2 $(seq $last)
-tool 2 "reload --timeout 60"
+tool 2 "reload --timeout 60" || not_ok "host 2 adds the last disk: $(cat /tmp/out; tail -n 20 /tmp/2.log)"
 is "after a reload, the leader has all disks" "$last 0" "$(count_writable 2) $(count_writable 1)"
 kill -CONT "-$(cat /tmp/1.pid)"
+await "the devices of the service are removed" step devices-stop
 await "host 1 follows" eval '! leads 1 && is_clean 1'
 
 pull_disk 4
