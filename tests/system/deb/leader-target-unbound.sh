@@ -1,10 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 120
-# Tests the packaged hook under a real systemd. While no unit is bound to the leader's target,
-# the daemon must start and stop that target without running the script. The script must run if
-# there are units to wait for, if other hooks exist, or if the system bus refuses the request or
-# hangs.
+# Tests the packaged hook under a real systemd. The daemon must start and stop the leader's target
+# without running the script, and wait for the bound units. The script must run if other hooks
+# exist, or if the system bus refuses the request or hangs.
 . "$(dirname "$0")/../../lib/lab.sh"
 lab_use container
 . "$(dirname "$0")/units.sh"
@@ -55,8 +54,8 @@ expect_exit 0 in_machine systemd-run --unit app -p "BindsTo=$target" -p "After=$
 	-p 'ExecStop=/bin/sh -c "until [ -e /run/let-go ]; do sleep 0.05; done"' sleep infinity
 in_machine ringfence handover "$LAB_VOLUME" --to 2 --timeout 0
 must 15 "it is told to stop" unit_is app.service deactivating
-must 15 "the script waits for it" grep -qx demote "$LAB/ran"
-expect "node 2 does not lead before it has stopped" lab_is_not_leader 2
+never 2 "node 2 leads before it has stopped" lab_is_leader 2
+expect "the daemon has stopped it without the script" [ ! -s "$LAB/ran" ]
 in_machine touch /run/let-go
 must 15 "then node 2 leads" lab_is_leader 2
 must 15 "the target is down" unit_is "$target" inactive
