@@ -49,6 +49,7 @@ include tests/coverage.mk
 # A skipped test does not qualify a release. check-integrity injects faults for MINUTES into each group of fences.
 check-release: RF_STRICT = 1
 check-release: export MINUTES = 2
+check-release: export PAIRS_EACH = 8
 
 # Everything is built first, because compiling would disturb the suites that depend on the clock.
 # A test that does not build fails in its own suite.

@@ -29,6 +29,7 @@ demo-pool:
 check-pool-packages: deb-next test-programs
 	@PACKAGES=1 $(call san_record,demo-pool) tests/system/san/demo-pool $(STEPS)
 
+demo-san: STEPS ?= $(if $(rf_quick),boot setup power pause path storage reboot move remove)
 demo-san check-incus check-ansible-san check-selinux check-chores:
 	+@$(rf_make) test-programs
 	+@$(rf_make) deb
