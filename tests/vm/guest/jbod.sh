@@ -102,7 +102,8 @@ set_disk_state 2 2 running
 await "the returned disk becomes writable" can_write 2 2
 is "the former leader is fenced there by then" EBADE "$(try_write 1 2)"
 configure 2 $(seq $last)
-tool 2 "reload --timeout 60" || not_ok "host 2 adds the last disk: $(cat /tmp/out; tail -n 20 /tmp/2.log)"
+# No evidence covers the old key on that disk, so the fencer waits twice for the abort limit of 30 s.
+tool 2 "reload --timeout 180" || not_ok "host 2 adds the last disk: $(cat /tmp/out; tail -n 20 /tmp/2.log)"
 is "after a reload, the leader has all disks" "$last 0" "$(count_writable 2) $(count_writable 1)"
 kill -CONT "-$(cat /tmp/1.pid)"
 await "the devices of the service are removed" step devices-stop
