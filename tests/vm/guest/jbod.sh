@@ -38,6 +38,7 @@ count_writable() { for n in $(seq $last); do try_write $1 $n; done 2>&1 | grep -
 step() { RINGFENCE_SOCKET=/tmp/1.sock rf-step $1 app volume=pool unit=app >/tmp/out 2>&1; }
 start_devices() { step devices-start; }
 write_link() { rfvm io /dev/ringfence/pool/$1 write 0 1; }
+print_logs() { for host in 1 2; do grep -v '^ringfence-fencer: reservation' /tmp/$host.log | tail -n 60; done; }
 # await NAME COMMAND...: wait until the command succeeds, and end the test if it does not.
 await() {
 	local name=$1 end=$(($(uptime_cs) + 2500 * SLOW))
@@ -46,7 +47,7 @@ await() {
 		[ "$(uptime_cs)" -lt $end ] && usleep 300000 && continue
 		not_ok "$name"
 		cat /tmp/out
-		for host in 1 2; do grep -v '^ringfence-fencer: reservation' /tmp/$host.log | tail -n 60; done
+		print_logs
 		exit 1
 	done
 	ok "$name"
@@ -116,6 +117,7 @@ for host in 1 2; do
 	await "host $host replaces a dead disk" tool $host "reload --timeout 60"
 done
 await "the lists agree again" is_clean 1
+await "host 2 has kept its epoch" eval 'leads 2 && ! grep -q " epoch=3 " /tmp/1.log /tmp/2.log'
 is "only the leader writes to the new disk" "EBADE ok" "$(try_write 1 200) $(try_write 2 200)"
 
 for n in 5 6; do set_disk_state 1 $n offline; done
