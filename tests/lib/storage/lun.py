@@ -148,6 +148,10 @@ class Lun:
     def get_key(self, nexus: int) -> int:
         return int(self.model.lun_get_key(self.target, nexus))
 
+    def has_late_key(self, nexus: int) -> bool:
+        """A REGISTER that was on its way can restore a preempted key. The judge reports any write under it."""
+        return (self.nodes[nexus], get_epoch(self.get_key(nexus))) in self.judge.fenced_at
+
     def list_keys(self, node: int) -> list[int]:
         return [key for nexus, owner in enumerate(self.nodes) if owner == node and (key := self.get_key(nexus))]
 

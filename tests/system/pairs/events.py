@@ -479,7 +479,8 @@ class Fence(Operation):
         self.victim.is_dismissed = True
         if not await self.fence_victim():
             return False
-        if luns := self.victim.list_registered_luns():
+        late = {lun for lun, path in self.victim.paths.items() if lun != QUORUM and path.lun.has_late_key(path.nexus)}
+        if luns := self.victim.list_registered_luns() - late:
             self.cluster.report("keys", f"{self.victim} has a key on {min(luns)} after `ringfence fence --wait`")
         self.victim.is_fenced = True
         return True
