@@ -126,7 +126,9 @@ must 10 "a namespace holds the mount" in_host test -e /run/held
 step $BUSY filesystems-stop
 expect_output 'still in use in the mount namespace of [0-9]+ \(sleep\)'
 step $FAILED filesystems-start
-host 'kill $(pgrep -f "^sleep 601")'
+host 'pgrep -f "^sleep 601" >/run/holder; kill $(cat /run/holder)'
+# An exiting process leaves its namespace before the kernel has released the filesystem (do_exit() in kernel/exit.c).
+must 10 "the process has exited" in_host sh -c '! ps -o stat= -p "$(cat /run/holder)" | grep -qv ^Z'
 must 10 "the filesystem is released" step_gives $OK filesystems-stop
 
 say "after a cut, nothing is written, and the journal is replayed"
