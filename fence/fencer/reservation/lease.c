@@ -125,9 +125,9 @@ void rf_pr_evict(struct rf_pr *p, uint32_t node, uint64_t epoch, uint64_t eviden
 		if (advance_eviction(p, e, a) != RF_PR_CONTINUE)
 			break;
 	/*
-	 * No program uses a LUN that is added to a running volume before its GRANT. That goes
-	 * to the next fencer, which may allow missing devices and then reads the flag
-	 * (resume_epoch).
+	 * Only the addition of a LUN to a running volume fences in an epoch that is already
+	 * open (rule ADD_DEVICES), and no program uses that LUN yet. The fencer that starts
+	 * after the reload could take a read-only LUN for an unfinished exclusion.
 	 */
 	if (a->result == RF_FENCE_OK && !p->is_pool && RF_FENCE_OPENED_EPOCH(evidence) == epoch)
 		p->ops->set_read_only(p->dev, false);
