@@ -34,7 +34,7 @@ is_clean() { shows $1 'pool: array-untested' && ! grep -q 'device-missing\|unsaf
 try_write() { rfvm io /dev/host$1/$2 write 0 $1; }
 can_write() { [ "$(try_write $1 $2)" = ok ]; }
 count_writable() { for n in $(seq $last); do try_write $1 $n; done 2>&1 | grep -c '^ok'; }
-# Open or refresh the devices of a service on host 1, without udev.
+# Start, refresh or stop the devices of a service on host 1, without udev.
 step() { RINGFENCE_SOCKET=/tmp/1.sock rf-step $1 app volume=pool unit=app >/tmp/out 2>&1; }
 start_devices() { step devices-start; }
 write_link() { rfvm io /dev/ringfence/pool/$1 write 0 1; }
