@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Changes the device lists of running volumes. See devices.h. */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -20,14 +21,19 @@
 
 #define DIGEST_BYTES sizeof(((struct rf_saved_volume *)0)->fence_digest)
 
-struct rf_device_change {
-	bool can_switch; /* The daemon can re-execute itself without a failover. */
-	struct {
-		bool has_added;
-		uint64_t epoch; /* The epoch in which the added devices were fenced, or 0. */
-		uint8_t fence_digest[DIGEST_BYTES]; /* The digest of the new fence settings. */
-	} volume[];
+struct prepared_list {
+	bool has_added;
+	uint64_t epoch; /* The epoch in which the added devices were fenced, or 0. */
+	uint8_t fence_digest[DIGEST_BYTES]; /* The digest of the new fence settings. */
 };
+
+struct rf_device_change {
+	char blocker[160]; /* Why a restart would cause a failover, or "". */
+	struct prepared_list volume[];
+};
+
+/* The lists of the scheduled switch. A later reload overwrites struct rf_device_change. */
+static struct prepared_list committed[RF_CONFIG_VOLUMES_MAX];
 
 struct change_counts {
 	unsigned devices, needs_restart;
@@ -59,7 +65,7 @@ static const char *find_switch_blocker(struct daemon *d)
 
 void rf_device_change_begin(struct rf_device_change *change, struct daemon *d)
 {
-	change->can_switch = !find_switch_blocker(d);
+	snprintf(change->blocker, sizeof(change->blocker), "%s", find_switch_blocker(d) ?: "");
 }
 
 static void count_key_change(void *arg, const struct rf_config_key_change *c)
@@ -174,8 +180,13 @@ int rf_device_change_prepare(struct rf_device_change *change, const struct daemo
 	struct daemon *next;
 	int rc;
 
-	if (!change->can_switch || !is_switch_wanted(&d->config, loaded))
+	if (!is_switch_wanted(&d->config, loaded))
 		return 0;
+	if (*change->blocker)
+		return rf_errmsg(err, err_bytes, -EAGAIN,
+				 "The device lists cannot change now because %s. Reload again "
+				 "later, or restart ringfenced",
+				 change->blocker);
 	next = malloc(sizeof(*next));
 	if (!next)
 		return rf_errmsg(err, err_bytes, -ENOMEM, "Out of memory");
@@ -201,6 +212,41 @@ int rf_device_change_prepare(struct rf_device_change *change, const struct daemo
 	return rc ? rc : 1;
 }
 
+/* Returns true if this node leads in an epoch in which it has not fenced the added devices. */
+static bool has_unfenced_devices(const struct prepared_list *lists, const struct daemon *d,
+				 uint32_t volume)
+{
+	const struct rf_checkpoint_volume *l =
+		rf_checkpoint_leadership(d->restart->checkpoint, volume);
+
+	return lists[volume].has_added && l->active && l->epoch != lists[volume].epoch;
+}
+
+/*
+ * Lets the next daemon keep each leadership if it reads the prepared list. A takeover can end
+ * after the commit, so this runs after the last event (rule ADD_DEVICES). With the old digest,
+ * the next daemon gives up that volume, or adds the LUNs of that pool again (restore.c).
+ */
+static void save_prepared_lists(struct daemon *d)
+{
+	for (uint32_t i = 0; i < d->config.volumes; i++) {
+		struct rf_saved_volume *saved = &d->restart->checkpoint->volume[i];
+		const struct area_state *p = d->volume_state[i].area_state;
+		const uint32_t led = d->config.volume[i].is_pool
+					     ? p->config_index[rf_host_lease_of(d->config.node)]
+					     : i;
+
+		if (!rf_config_has_only_reservation(&d->config.volume[i]) ||
+		    !memcmp(saved->fence_digest, committed[i].fence_digest, DIGEST_BYTES) ||
+		    has_unfenced_devices(committed, d, led))
+			continue;
+		/* The fencer is not inherited. Its exit leaves the reservations in place. */
+		rf_fencer_set_checkpoint(d->volume_state[i].fencer, NULL);
+		saved->fencer.fd = saved->fencer.pidfd = -1;
+		memcpy(saved->fence_digest, committed[i].fence_digest, DIGEST_BYTES);
+	}
+}
+
 const char *rf_device_change_commit(const struct rf_device_change *change, struct daemon *d)
 {
 	const char *blocker = find_switch_blocker(d);
@@ -208,23 +254,10 @@ const char *rf_device_change_commit(const struct rf_device_change *change, struc
 	if (blocker)
 		return blocker;
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		if (change->volume[i].has_added && d->volume_state[i].role == RF_ROLE_ACTIVE &&
-		    d->volume_state[i].epoch != change->volume[i].epoch)
-			return "a new leadership began during the reload";
-	for (uint32_t i = 0; i < d->config.volumes; i++) {
-		struct rf_saved_volume *saved = &d->restart->checkpoint->volume[i];
-
-		if (!rf_config_has_only_reservation(&d->config.volume[i]) ||
-		    !memcmp(saved->fence_digest, change->volume[i].fence_digest, DIGEST_BYTES))
-			continue;
-		/*
-		 * The next daemon keeps the leadership only if it reads the prepared list. It
-		 * does not inherit the fencer, whose exit leaves the reservations in place.
-		 */
-		rf_fencer_set_checkpoint(d->volume_state[i].fencer, NULL);
-		saved->fencer.fd = saved->fencer.pidfd = -1;
-		memcpy(saved->fence_digest, change->volume[i].fence_digest, DIGEST_BYTES);
-	}
+		if (has_unfenced_devices(change->volume, d, i))
+			return "the leadership changed during the reload";
+	memcpy(committed, change->volume, d->config.volumes * sizeof(*committed));
+	rf_restart_before_exit(save_prepared_lists);
 	rf_restart_in_place(d, 0);
 	return NULL;
 }

@@ -30,7 +30,7 @@ void rf_device_change_begin(struct rf_device_change *change, struct daemon *d);
 /*
  * Validate and fence the devices of the configuration `loaded`, in the helper. Return 1 if the
  * daemon is to switch to them, 0 if they are unchanged or need a restart, or -errno with a
- * message.
+ * message. -EAGAIN means that the daemon cannot switch now.
  */
 int rf_device_change_prepare(struct rf_device_change *change, const struct daemon *d,
 			     const struct rf_config *loaded,

@@ -13,6 +13,7 @@
 #include "daemon/hooks/dispatch.h"
 #include "daemon/io/helper_client.h"
 #include "daemon/lib/log/log.h"
+#include "daemon/lib/sys/errmsg.h"
 #include "daemon/lib/sys/text.h"
 #include "daemon/node/daemon.h"
 #include "daemon/restart/checkpoint.h"
@@ -211,6 +212,32 @@ static int open_new_log_file(const struct rf_config *c, char *err, size_t bytes)
 	return fd;
 }
 
+static void note_key_change(void *has_changed, const struct rf_config_key_change *c)
+{
+	(void)c;
+	*(bool *)has_changed = true;
+}
+
+/*
+ * Fencing the added devices can take a minute. The next daemon reads the files again, and would
+ * give up a volume whose list has been edited since.
+ */
+static int check_files_unchanged(const struct reload_helper *h, char *err, size_t bytes)
+{
+	struct rf_config *now = calloc(1, sizeof(*now));
+	bool has_changed = false;
+	int rc = now ? rf_config_load(now, h->daemon->reload->path, NULL, NULL, err, bytes)
+		     : rf_errmsg(err, bytes, -ENOMEM, "Out of memory");
+
+	if (!rc)
+		rf_config_diff(h->loaded, now, note_key_change, &has_changed);
+	free(now);
+	return has_changed ? rf_errmsg(err, bytes, -EAGAIN,
+				       "The configuration was edited during the reload. Reload "
+				       "again")
+			   : rc;
+}
+
 /*
  * Loads and validates the configuration, the keys and the hook user, and opens the log file.
  * Returns 0, or -errno with the first error in f->text.
@@ -232,7 +259,8 @@ static int load_and_validate(struct reload_helper *h, struct reloaded_config *f,
 			&(struct rf_fencer_handover){send_temporary_fencer, h}, f->text,
 			sizeof(f->text));
 		f->switches_devices = h->switches_devices = rc > 0;
-		rc = rc < 0 ? rc : 0;
+		if (rc > 0)
+			rc = check_files_unchanged(h, f->text, sizeof(f->text));
 	}
 	if (!rc && *h->loaded->log_file) {
 		*log_fd = open_new_log_file(h->loaded, f->text, sizeof(f->text));
@@ -295,12 +323,13 @@ static void handle_reload_request(struct rf_helper_server *server,
 	 */
 	static struct reloaded_config f;
 	struct reload_helper *h = server->ctx;
-	int fd = -1;
+	int fd = -1, rc;
 
 	(void)q;
 	h->needs_restart = false;
 	rf_file_check_begin_reload();
-	f.code = load_and_validate(h, &f, &fd) ? RF_EXIT_CONFIG : RF_EXIT_YES;
+	rc = load_and_validate(h, &f, &fd);
+	f.code = !rc ? RF_EXIT_YES : rc == -EAGAIN ? RF_EXIT_AGAIN : RF_EXIT_CONFIG;
 	if (f.code == RF_EXIT_YES) {
 		rf_config_diff(h->running, h->loaded, send_key_change, h);
 		send_auth_key_change(h, &f.keys);

@@ -42,6 +42,7 @@
 
 static struct {
 	void (*resumed)(struct daemon *d);
+	void (*before_exit)(struct daemon *d);
 	struct rf_helper_client last_holder;
 	struct rf_handoff handoff;
 	struct rf_timer exit_timer;
@@ -452,6 +453,8 @@ static void on_restart_exit_timer(struct rf_timer *t, uint64_t now_ns)
 		rf_loop_stop(d->loop);
 		return;
 	}
+	if (restart_state.before_exit)
+		restart_state.before_exit(d);
 	rf_control_save_all_clients(d->control);
 	d->restart->planned = d->restart->restart_expected = true;
 	if (d->restart->in_place)
@@ -537,6 +540,11 @@ bool rf_restart_request_exit(struct daemon *d)
 	d->restart->in_place = false;
 	exit_when_idle(d, IDLE_TIMEOUT_NS);
 	return !why;
+}
+
+void rf_restart_before_exit(void (*callback)(struct daemon *d))
+{
+	restart_state.before_exit = callback;
 }
 
 void rf_restart_in_place(struct daemon *d, uint64_t new_area_id)

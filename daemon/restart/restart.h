@@ -92,6 +92,8 @@ bool rf_restart_absorb_stop_signal(void);
 const char *rf_restart_blocker(struct daemon *d);
 /* Raises the fault `helper-died` if the state holder process has exited. */
 void rf_restart_check_holder(struct daemon *d);
+/* Sets a function that may change the checkpoint after the last event before a restart. */
+void rf_restart_before_exit(void (*callback)(struct daemon *d));
 /*
  * Restarts the daemon with execve(2). If new_area_id is not 0, the restarted daemon switches to
  * the new quorum area with that ID. If the event loop exists, the function returns and the
