@@ -184,8 +184,8 @@ int rf_device_change_prepare(struct rf_device_change *change, const struct daemo
 		return 0;
 	if (*change->blocker)
 		return rf_errmsg(err, err_bytes, -EAGAIN,
-				 "The device lists cannot change now because %s. Reload again "
-				 "later, or restart ringfenced",
+				 "The device lists cannot change now because %s. Repeat the "
+				 "command later, or after a restart of ringfenced",
 				 change->blocker);
 	next = malloc(sizeof(*next));
 	if (!next)
@@ -242,6 +242,8 @@ static void save_prepared_lists(struct daemon *d)
 			continue;
 		/* The fencer is not inherited. Its exit leaves the reservations in place. */
 		rf_fencer_set_checkpoint(d->volume_state[i].fencer, NULL);
+		if (!p->is_kept && rf_checkpoint_leadership(d->restart->checkpoint, i)->open)
+			d->restart->replaced_fencer[i] = saved->fencer.fd;
 		saved->fencer.fd = saved->fencer.pidfd = -1;
 		memcpy(saved->fence_digest, committed[i].fence_digest, DIGEST_BYTES);
 	}

@@ -140,6 +140,8 @@ struct rf_restart *rf_checkpoint_create(const struct daemon *d)
 	if (r == MAP_FAILED)
 		return NULL;
 	r->listen = r->lock = r->watchdog = r->old_holder.fd = -1;
+	for (uint32_t i = 0; i < RF_CONFIG_VOLUMES_MAX; i++)
+		r->replaced_fencer[i] = -1;
 	r->checkpoint_fd = create_checkpoint_file(d, bytes);
 	r->checkpoint = r->checkpoint_fd >= 0
 				? mmap(NULL, bytes, protection, MAP_SHARED, r->checkpoint_fd, 0)

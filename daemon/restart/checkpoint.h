@@ -178,6 +178,11 @@ struct rf_restart {
 		int fd;
 		uint64_t offset;
 	} disk[RF_AREAS_MAX][RF_DISKS_MAX];
+	/*
+	 * The socket of each fencer whose device list a reload has replaced, or -1. The next
+	 * daemon does not get it, but the state holder needs it to close the volume.
+	 */
+	int32_t replaced_fencer[RF_CONFIG_VOLUMES_MAX];
 	/* True if ringfenced is expected to be restarted after this daemon process exits. */
 	bool restart_expected;
 	/*

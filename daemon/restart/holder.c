@@ -252,6 +252,8 @@ static void close_unheld_fds(struct state_holder *s)
 	for (uint32_t a = 0; a < s->checkpoint->areas; a++)
 		for (uint32_t i = 0; i < s->daemon->area_state[a]->area.super.disk_count; i++)
 			add_held_fd(&r->disk[a][i].fd, &h);
+	for (uint32_t i = 0; i < s->checkpoint->volumes; i++)
+		add_held_fd(&r->replaced_fencer[i], &h);
 	rf_checkpoint_for_each_fd(s->checkpoint, NULL, add_held_fd, &h);
 	qsort(h.fd, h.count, sizeof(*h.fd), compare_fds);
 	for (size_t i = 0; i < h.count; i++) {
@@ -395,6 +397,9 @@ static bool offer_checkpoint(struct state_holder *s)
 		s->kept = m.index ? 0 : s->kept;
 		return true;
 	}
+	for (uint32_t i = 0; i < s->checkpoint->volumes; i++)
+		if (rf_bit_get(m.taken.volumes, i) && s->shared->replaced_fencer[i] >= 0)
+			close_held_fd(&s->shared->replaced_fencer[i], NULL);
 	rf_checkpoint_for_each_fd(s->checkpoint, &m.taken, send_handoff_fd, s);
 	/*
 	 * Disarm and close the watchdog instead of passing it to the next daemon, which may be
@@ -492,6 +497,9 @@ static void teardown_remaining(struct state_holder *s)
 	close_held_fd(&sockets[0], NULL);
 	close_held_fd(&sockets[1], NULL);
 	close_held_fd(&s->checkpoint->control.listen, NULL);
+	for (uint32_t i = 0; i < k->volumes; i++)
+		if (s->shared->replaced_fencer[i] >= 0)
+			s->checkpoint->volume[i].fencer.fd = s->shared->replaced_fencer[i];
 	rf_teardown(s->daemon, s->kept ? &kept : &s->taken,
 		    s->taken.areas ? RF_CAUSE_SHUTDOWN : RF_CAUSE_EXPIRED);
 	for (uint32_t i = 0; i < k->volumes && s->taken.areas; i++)

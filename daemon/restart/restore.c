@@ -320,8 +320,9 @@ static const char *select_restorable_state(struct restore_context *a, uint32_t v
 	same = match_volumes(a, r->checkpoint);
 	a->taken.hooks = a->old->hooks_pending && !a->is_from_file;
 	if (a->taken.hooks && (!same || a->old->hooks_version != rf_hooks_version()))
-		return "the list of volumes or the ringfence version has changed while hook "
-		       "scripts of the previous daemon are still running";
+		return "the volumes, their fence settings or the ringfence version have "
+		       "changed "
+		       "while hook scripts of the previous daemon are still running";
 	return a->taken.areas ? NULL
 			      : "every quorum area that the previous daemon used was removed "
 				"from the configuration or was reconfigured without this node";

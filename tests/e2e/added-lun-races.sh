@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Checks a reload that adds a LUN while a takeover ends, while the list is edited, and while the daemon cannot
-# restart (rule ADD_DEVICES).
+# Checks a reload that adds a LUN while a takeover ends, while the list is edited, and while the daemon dies or
+# cannot restart (rule ADD_DEVICES).
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use array
 
@@ -33,7 +33,6 @@ say "A takeover ends during the switch."
 must 60 "the hook runs" test -e "$LAB/waiting"
 list_lun 1 second
 expect_exit 0 tool 1 reload
-must 30 "the daemon has switched" lab_has_logged 1 ' resumed '
 must 90 "node 1 leads in a new epoch" leads_in_epoch 1 2
 lab_expect_writes 1 second
 lab_expect_fenced 2 second
@@ -58,13 +57,24 @@ for lun in third fourth; do
 done
 expect "node 1 keeps its epoch" leads_in_epoch 1 2
 
+say "The daemon dies during the switch, and the next one reads another list."
+sed -i '/^device = .*fourth$/d' "$LAB/node1.conf"
+lines=$(lab_count_log_lines 1)
+lab_signal_holder STOP 1
+expect_exit 0 tool 1 reload
+must 30 "the daemon waits for its state" lab_has_logged_since 1 "$lines" 'waiting for ringfence-will'
+lab_kill_node 1
+sed -i '/^device = .*third$/d' "$LAB/node1.conf"
+lab_node 1
+must 30 "the state holder closes the volume" lab_has_logged_since 1 "$lines" ' closed volume=.* epoch=2 '
+must 90 "node 1 leads in a new epoch" leads_in_epoch 1 3
+expect "each epoch was drained" eval "! lab_has_logged 1 undrained"
+
 say "The daemon has lost its state holder."
-for pid in $(ip netns pids "$LAB_TAG-n1"); do
-	[ "$(cat "/proc/$pid/comm" 2>/dev/null)" != ringfence-will ] || kill -KILL "$pid"
-done
+lab_signal_holder KILL 1
 must 30 "the daemon notices it" lab_has_logged 1 'ringfence-will has exited'
 list_lun 1 fifth
 tool 1 reload >"$LAB/reload.out" 2>&1
 expect "the reload fails" test $? = 75
 expect "the error names the cause" grep -q 'cannot change now because .*ringfence-will' "$LAB/reload.out"
-expect "node 1 still leads" leads_in_epoch 1 2
+expect "node 1 still leads" leads_in_epoch 1 3
