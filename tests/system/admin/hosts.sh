@@ -52,16 +52,13 @@ install_ssh() {
 		>"$MACHINE/lib/systemd/system/dropbear-lab.service"
 }
 
-# Containers cannot have their own device-mapper, so a second loop device replaces the linear map of a service.
 # Only the units have /usr/local/sbin before /usr/bin in their PATH.
 replace_maps() {
+	install -D "$LAB_ROOT/tests/system/admin/loop_map.py" "$MACHINE/usr/local/lib/loop_map.py"
 	install -D /dev/stdin "$MACHINE/usr/local/sbin/ringfence" <<-'END'
 		#!/bin/bash
 		[ "$1 $2" = "--sys map" ] || exec -a ringfence /usr/bin/ringfence "$@"
-		case $3 in
-		create) mkdir -p /dev/mapper && ln -s /dev/data-map "/dev/mapper/$4" ;;
-		remove) rm -f "/dev/mapper/$4" ;;
-		esac
+		exec python3 -IS /usr/local/lib/loop_map.py "${@:3}"
 	END
 }
 

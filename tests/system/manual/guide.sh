@@ -67,8 +67,15 @@ MEMBERS=(a b)
 task key
 task grow
 expect_exit 0 on a ringfence move data --to a
+# A slow stop lets b mount the filesystem before a has unmounted it. The final e2fsck must find no damage.
+expect_exit 0 on a sh -ec 'mkdir /run/systemd/system/app.service.d
+	printf "%s\n" [Service] "ExecStop=sleep 2" >/run/systemd/system/app.service.d/slow.conf
+	systemctl daemon-reload; head -c 1M /dev/urandom >/srv/data/cached'
 task fence
+expect_exit 1 on a dd if=/dev/zero of=/dev/data-map count=1 oflag=direct
+expect_output 'No space left on device'
 must 30 "b takes over" runs_app b
+must 30 "a unmounts the filesystem" on a sh -c '! grep /srv/data /proc/mounts'
 expect_exit 0 on a systemctl restart ringfenced
 serves b
 task why
@@ -96,5 +103,6 @@ serves '[ab]'
 task remove
 expect_exit 0 debugfs -R 'cat /file' "$LAB_DISKS/data"
 expect_output kept
+expect_exit 0 e2fsck -fn "$LAB_DISKS/data"
 mkdir -p "$LAB_BUILD/manual"
 cp "$LAB/ran" "$LAB_BUILD/manual/$LAB_NAME.ran"
