@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Replaces `ringfence --sys map VERB NAME` in containers, which cannot have their own device-mapper.
 
-The loop device /dev/data-map stands for the linear map of a service. A closed map must reject all I/O, because the
+The loop device /dev/data-map replaces the linear map of a service. A closed map must reject all I/O, because the
 next leader may mount the filesystem before this host has unmounted it. An offset beyond the end of the file gives the
 device a size of 0 (lo_calculate_size() in drivers/block/loop.c).
 """
