@@ -84,3 +84,21 @@ lab_signal_host CONT "$old"
 must 30 "node $old knows the leader" lab_knows_leader "$old" "$new"
 expect_old_leader_fenced
 expect_cleanup
+
+say "The disk is blocked with the REGISTER in its queue, and the host's processes are replaced."
+lab_array break-path "$old" data loss 1
+expect_exit 0 tool "$new" handover "$LAB_VOLUME" --to "$old" --timeout 60
+return_second_path "$old"
+stop_at_register "$old"
+lab_array break-path "$old" data blocked 1
+# The thread that waits for the command survives the signal, so the daemon is the only process to wait for.
+lab_signal_host KILL "$old"
+lab_node "$old"
+must 30 "node $old knows the leader" lab_knows_leader "$old" "$new"
+# These checks outlast the grace period.
+lab_await_key_reads "$old" 6
+expect_exit 1 lab_array is-in-map "$old" data 1
+lab_array repair-path "$old" data
+land_register
+expect_old_leader_fenced
+expect_cleanup

@@ -262,7 +262,6 @@ end:	do
 
 #define IS_OLDER_THAN_HOST(k) ((k) && (k) < epoch)
 #define IS_NEWER_THAN_HOST(k) (!POOL && (k) > epoch)
-#define IS_FENCED (!KEY(0) && !KEY(1) && !KEY(DEAD_SESSION) && !(KNOWS_LATE && late_lun == l))
 
 /* The read that shows no older key must follow each late command of an older epoch. */
 #ifdef NO_PR_LATE_READ
@@ -319,9 +318,8 @@ end:	do
 	:: d_step { host == open && PATH(l, p) == tested && !AWAITS_ANSWER(l, p) && IS_CONFIRMED ->
 		PATH(l, p) = confirmed }
 	:: d_step { PATH(l, p) == confirmed -> PATH(l, p) = usable }
-	/* A host that is closed and drained needs no hold. Neither does a host without a key. */
-	:: d_step { host != open && IS_HELD(l, p) && ((IS_CLOSED && IS_DRAINED) || IS_FENCED) ->
-		PATH(l, p) = untested }
+	/* A host that is closed and drained needs no hold. */
+	:: d_step { host != open && IS_HELD(l, p) && IS_CLOSED && IS_DRAINED -> PATH(l, p) = untested }
 #ifdef NO_PR_CONFIRM_AFTER
 	:: d_step { ADMITS_PATH && claim == epoch && !is_late ->
 		is_late = true; late_lun = l; late_path = p; late_key = epoch;

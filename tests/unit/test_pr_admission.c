@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "fence/fencer/reservation/admission.h"
+#include "fence/fencer/reservation/admission.h"
 #include "pr_target.h"
 
 static struct host a, b, c;
@@ -238,6 +239,21 @@ static void next_admission_ends_a_hold(void **state)
 	assert_held(false, false);
 }
 
+static void hold_of_a_fenced_host_lasts_until_it_is_closed(void **state)
+{
+	(void)state;
+	reconnect(9);
+	assert_held(false, true);
+	rf_pr_revoke(&c.pr, 5, &c.a);
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
+	c.has_writes = true;
+	t.now_ms += 3600000;
+	assert_held(false, true);
+	assert_true(rf_pr_is_fenced(&c.pr));
+	c.has_writes = false;
+	assert_held(false, false);
+}
+
 static void take_over_on_b(void)
 {
 	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
@@ -313,6 +329,7 @@ int main(void)
 		TEST(restarted_fencer_keeps_the_hold),
 		TEST(new_disk_of_an_unconfirmed_registration_is_held),
 		TEST(next_admission_ends_a_hold),
+		TEST(hold_of_a_fenced_host_lasts_until_it_is_closed),
 		TEST(fenced_host_stays_fenced),
 		TEST(path_without_multipath_needs_a_new_epoch),
 		TEST(full_array_ends_the_leadership),

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Tests the reading of request counters from a fake sysfs tree, and the marker for a pending
- * abort on a real file.
- */
+/* Tests the reading of request counters from a fake sysfs tree. */
 #include <fcntl.h>
 #include <ftw.h>
 #include <setjmp.h>
@@ -163,23 +160,6 @@ static void holders_can_be_skipped(void **state)
 	assert_string_equal(activity.no_iostats_device, "sda");
 }
 
-static void abort_mark_lasts_until_close(void **state)
-{
-	int earlier = open(path_of("sda", "stat"), O_RDONLY);
-	int later = open(path_of("sda", "stat"), O_RDONLY);
-
-	(void)state;
-	rf_pr_mark_abort(earlier, true);
-	assert_true(rf_pr_is_abort_marked(later));
-	assert_false(rf_pr_is_abort_marked(earlier));
-	rf_pr_mark_abort(earlier, false);
-	assert_false(rf_pr_is_abort_marked(later));
-	rf_pr_mark_abort(earlier, true);
-	close(earlier);
-	assert_false(rf_pr_is_abort_marked(later));
-	close(later);
-}
-
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
@@ -190,7 +170,6 @@ int main(void)
 		TEST(unknown_is_not_idle),
 		TEST(disabled_statistics_are_reported),
 		TEST(holders_can_be_skipped),
-		TEST(abort_mark_lasts_until_close),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,11 +19,13 @@
 #include "fence/fencer/reservation/caching.h"
 #include "fence/fencer/reservation/device.h"
 #include "fence/fencer/reservation/host_activity.h"
+#include "fence/fencer/reservation/marks.h"
 #include "fence/fencer/reservation/write_commands.h"
 #include "pr_target.h"
 
 #define PATHS 6u
 #define SLOW 3u
+#define MARK_FD 999
 #define WAIT_MS 7000u
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -32,6 +34,7 @@ static bool silent[PATHS];
 static bool is_first_path_slow; /* The first path answers when the last one gets a command. */
 static unsigned registered;     /* path SLOW for epoch 6 */
 static unsigned marks, unmarks;
+static bool cannot_mark;
 static dev_t map; /* The multipath device that contains the paths, or 0. */
 static bool is_map_removed;
 static unsigned walks[2]; /* The walks through sysfs, without and with the holders. */
@@ -94,16 +97,22 @@ bool rf_read_through_queues(const char *device)
 	return true;
 }
 
-void rf_pr_mark_abort(int fd, bool is_pending)
+int rf_pr_mark_command(const struct rf_pr_blockdev *path, bool is_hold_stable)
 {
-	(void)fd;
-	marks += is_pending;
-	unmarks += !is_pending;
+	(void)path, (void)is_hold_stable;
+	marks += !cannot_mark;
+	return cannot_mark ? -EROFS : MARK_FD;
 }
 
-bool rf_pr_is_abort_marked(int fd)
+bool rf_pr_has_orphaned_mark(const struct rf_pr_blockdev *path)
 {
-	(void)fd;
+	(void)path;
+	return false;
+}
+
+bool rf_pr_is_hold_marked(const struct rf_pr_blockdev *path)
+{
+	(void)path;
 	return false;
 }
 
@@ -141,7 +150,7 @@ int __wrap_fstat(int fd, struct stat *st)
 int __wrap_close(int fd);
 int __wrap_close(int fd)
 {
-	(void)fd;
+	unmarks += fd == MARK_FD;
 	return 0;
 }
 
@@ -326,6 +335,16 @@ static void registers_and_abort_are_marked(void **state)
 	assert_int_equal(unmarks, PATHS + 1);
 }
 
+static void unmarked_command_is_not_sent(void **state)
+{
+	(void)state;
+	cannot_mark = true;
+	rf_pr_evict(&pr, pr.node, 5, ORDINARY, &a);
+	cannot_mark = false;
+	assert_int_not_equal(a.result, RF_FENCE_OK);
+	assert_int_equal(t.changes, 0);
+}
+
 static void new_path_is_found_without_its_map(void **state)
 {
 	uint64_t id[RF_PR_PATHS_MAX];
@@ -363,6 +382,7 @@ int main(void)
 		TEST(silent_path_gets_no_register),
 		TEST(slow_read_is_collected),
 		TEST(registers_and_abort_are_marked),
+		TEST(unmarked_command_is_not_sent),
 		TEST(new_path_is_found_without_its_map),
 		TEST(only_the_check_for_pending_writes_visits_the_holders),
 	};

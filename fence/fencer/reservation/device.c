@@ -21,6 +21,7 @@
 #include "fence/fencer/worker.h"
 #include "hold_worker.h"
 #include "host_activity.h"
+#include "marks.h"
 #include "multipath.h"
 #include "path_guard.h"
 #include "restrict.h"
@@ -469,7 +470,7 @@ static bool dev_has_orphaned_command(void *dev)
 	const struct rf_pr_dev *d = dev;
 
 	for (unsigned i = 0; i < d->path_count; i++)
-		if (d->path[i]->fd >= 0 && rf_pr_is_abort_marked(d->path[i]->fd))
+		if (rf_pr_has_orphaned_mark(&d->path[i]->blockdev))
 			return true;
 	return false;
 }

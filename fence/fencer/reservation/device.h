@@ -28,6 +28,7 @@ struct rf_pr_job {
 	enum rf_pr_verb verb;
 	uint64_t own, other;
 	uint64_t started_ms;
+	int mark_fd; /* The mark of this command (marks.h), or -1. The worker closes it. */
 	/*
 	 * `sequence` is the device's count of reservation commands when this job started. It
 	 * shows whether a later command has made the job's result outdated.

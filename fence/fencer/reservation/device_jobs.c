@@ -12,10 +12,13 @@
 #include <unistd.h>
 
 #include "caching.h"
+#include "daemon/lib/area/withdrawn_paths.h"
 #include "daemon/lib/sys/clock.h"
 #include "device.h"
 #include "fence/fencer/worker.h"
-#include "host_activity.h"
+#include "hold_worker.h"
+#include "marks.h"
+#include "ringfence/error.h"
 #include "write_commands.h"
 
 #define PATH_FAILOVER_MS 200u
@@ -76,19 +79,14 @@ static void execute_job(void *arg)
 	struct rf_pr_dev_path *p = arg;
 	struct rf_pr_job *j = &p->job;
 	bool nvme = p->blockdev.is_nvme;
-	/* The next fencer process must wait for these commands if this process is killed. */
-	bool is_tracked = j->verb == RF_PR_PREEMPT_ABORT ||
-			  (j->verb == RF_PR_REGISTER && j->own != j->other);
 
 	switch (j->type) {
 	case RF_PR_JOB_COMMAND:
-		if (is_tracked)
-			rf_pr_mark_abort(p->fd, true);
 		j->status = j->verb == RF_PR_TEST_WRITE ? test_path(p)
 			    : nvme ? rf_pr_nvme_command(p, j->verb, j->own, j->other)
 				   : rf_pr_scsi_command(p, j->verb, j->own, j->other);
-		if (is_tracked)
-			rf_pr_mark_abort(p->fd, false);
+		if (j->mark_fd >= 0)
+			close(j->mark_fd);
 		return;
 	case RF_PR_JOB_READ_STATE:
 		j->status = nvme ? rf_pr_nvme_read_state(p, &j->state, &j->commands)
@@ -114,13 +112,33 @@ static bool is_path_usable(const struct rf_pr_dev_path *p)
 	return p && p->fd >= 0 && !p->blockdev.is_offline;
 }
 
-/* Start a job on the worker of a path. Return false if the worker is busy with another job. */
+/* The next fencer process must wait for this command if this process is killed. */
+static bool mark_command(const struct rf_pr_dev *d, struct rf_pr_dev_path *p)
+{
+	const bool is_changing = d->holds && rf_pr_hold_worker_is_busy(d->holds, &p->blockdev);
+
+	p->job.mark_fd = rf_pr_mark_command(&p->blockdev, !is_changing);
+	if (p->job.mark_fd < 0)
+		rf_pr_log_command_error(p, "Recording a command in " RF_PR_STATE_DIR,
+					rf_error_text(-p->job.mark_fd));
+	return p->job.mark_fd >= 0;
+}
+
+/*
+ * Start a job on the worker of a path. Return false if the worker is busy with another job, or
+ * if the command cannot be marked.
+ */
 static bool start_path_job(struct rf_pr_dev *d, struct rf_pr_dev_path *p, int type,
 			   enum rf_pr_verb verb, uint64_t own, uint64_t other)
 {
+	const bool needs_mark =
+		verb == RF_PR_PREEMPT_ABORT || (verb == RF_PR_REGISTER && own != other);
 	struct rf_pr_job *j = &p->job;
 
 	if (!rf_pr_dev_is_path_idle(p))
+		return false;
+	j->mark_fd = -1;
+	if (needs_mark && !mark_command(d, p))
 		return false;
 	p->is_slow = j->was_slow;
 	j->type = type;
@@ -198,7 +216,7 @@ static bool is_command_pending(const struct rf_pr_dev_path *p, enum rf_pr_verb v
 	       j->own == own && j->other == other;
 }
 
-/* The copy has its own descriptor, because that carries the lock of rf_pr_mark_abort(). */
+/* The copy has its own descriptor, because it can outlast the path. */
 static struct rf_pr_dev_path *copy_path(const struct rf_pr_dev_path *p)
 {
 	struct rf_pr_dev_path *copy = is_path_usable(p) ? calloc(1, sizeof(*copy)) : NULL;
@@ -229,7 +247,9 @@ static enum rf_pr_status run_separate_abort(struct rf_pr_dev *d, uint64_t id, ui
 		if (!*link)
 			return RF_PR_ATTENTION;
 		(*link)->logged_error = d->abort_error;
-		start_path_job(d, *link, RF_PR_JOB_COMMAND, RF_PR_PREEMPT_ABORT, own, other);
+		if (!start_path_job(d, *link, RF_PR_JOB_COMMAND, RF_PR_PREEMPT_ABORT, own,
+				    other))
+			(*link)->job.status = RF_PR_ATTENTION;
 	}
 	p = *link;
 	s = wait_for_path_job(d, p);

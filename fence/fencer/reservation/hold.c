@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "hold.h"
+#include "marks.h"
 #include "reservation.h"
 
 /* multipathd can add a path again between its removal and the claim. */
@@ -44,7 +45,7 @@ int rf_pr_hold_paths(const struct rf_pr_holds *h, const struct rf_pr_blockdev *c
 int rf_pr_release_hold(const struct rf_pr_holds *h, const struct rf_pr_blockdev *path)
 {
 	uint64_t key;
-	int rc = rf_pr_read_hold(h, path, &key);
+	int rc = rf_pr_is_hold_marked(path) ? -EBUSY : rf_pr_read_hold(h, path, &key);
 
 	if (rc > 0)
 		rc = h->ops->unclaim(h->host, path);

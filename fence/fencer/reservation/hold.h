@@ -76,7 +76,8 @@ int rf_pr_read_hold(const struct rf_pr_holds *h, const struct rf_pr_blockdev *pa
 		    uint64_t *key);
 /*
  * End the hold of a path, if it has one, and let it return to the multipath device. Return 0,
- * or -errno if the call must be repeated. It blocks like rf_pr_hold_paths().
+ * or -errno if the call must be repeated, as while a command is marked on the hold (marks.h).
+ * It blocks like rf_pr_hold_paths().
  */
 int rf_pr_release_hold(const struct rf_pr_holds *h, const struct rf_pr_blockdev *path);
 

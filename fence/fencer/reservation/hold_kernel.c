@@ -49,12 +49,6 @@ static dev_t get_number(const struct rf_pr_blockdev *path)
 	return makedev(path->major, path->minor);
 }
 
-static void format_record_name(char name[RF_PR_STATE_NAME_BYTES],
-			       const struct rf_pr_blockdev *path)
-{
-	rf_pr_format_state_name(name, "withdrawn", get_number(path), path->diskseq);
-}
-
 static bool read_line(FILE *file, char *text, int bytes)
 {
 	if (!fgets(text, bytes, file))
@@ -88,7 +82,7 @@ static int write_record(const struct rf_pr_blockdev *path, const struct lun_iden
 	char name[RF_PR_STATE_NAME_BYTES], draft[RF_PR_STATE_NAME_BYTES];
 	FILE *file;
 
-	format_record_name(name, path);
+	rf_pr_format_record_name(name, path);
 	rf_pr_format_state_name(draft, "draft", get_number(path), path->diskseq);
 	if (mkdir(RF_PR_STATE_DIR, 0755) && errno != EEXIST)
 		return -errno;
@@ -105,7 +99,7 @@ bool rf_pr_is_withdrawn(const struct rf_pr_blockdev *path)
 {
 	char name[RF_PR_STATE_NAME_BYTES];
 
-	format_record_name(name, path);
+	rf_pr_format_record_name(name, path);
 	return !access(name, F_OK) || errno != ENOENT;
 }
 
@@ -222,7 +216,7 @@ static int remove_record(const struct withdrawal *w, const struct lun_identity *
 	if (lun->map && *w->table && !w->queues && !does_guard_queue(lun->map) &&
 	    !visit_records(lun, is_other_record, &disk))
 		rc = rf_pr_multipath_set_queueing(lun->map, false);
-	format_record_name(name, &disk);
+	rf_pr_format_record_name(name, &disk);
 	return rc ?: unlink(name) && errno != ENOENT ? -errno : 0;
 }
 
@@ -421,7 +415,7 @@ static int restore_path(void *host, const struct rf_pr_blockdev *path)
 	int rc;
 
 	(void)host;
-	format_record_name(name, path);
+	rf_pr_format_record_name(name, path);
 	rc = read_record(name, &w);
 	if (rc)
 		return rc == -ENOENT ? 0 : rc;

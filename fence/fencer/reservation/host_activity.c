@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Detects the writes and aborts that are still pending in this host's kernel. No single counter
+ * Detects the writes that are still pending in this host's kernel. No single counter
  * shows all writes:
  * - For a request-based device, `inflight` counts only the requests that the driver has started
  *   (blk_mq_check_inflight() in block/blk-mq.c). It omits requests that dm-multipath requeues
@@ -24,8 +24,6 @@
 
 #include "daemon/lib/sys/block.h"
 #include "host_activity.h"
-
-#define ABORT_LOCK_BYTE 0x5246
 
 __attribute__((format(printf, 2, 3))) static void set_busy_reason(struct rf_pr_activity *a,
 								  const char *fmt, ...)
@@ -139,32 +137,4 @@ int rf_pr_set_read_only(const char *device, bool is_read_only)
 	rc = ioctl(fd, BLKROSET, &flag) ? -errno : 0;
 	close(fd);
 	return rc;
-}
-
-/*
- * Return the file lock that shows other processes that a PREEMPT AND ABORT is pending. The lock
- * outlives a killed fencer, because a thread in SG_IO or in a reservation ioctl cannot exit
- * (blk_execute_rq()) and keeps the descriptors of its process open. It is a byte-range lock,
- * because udev skips a device that is locked with flock().
- */
-static struct flock make_abort_lock(short type)
-{
-	return (struct flock){
-		.l_type = type, .l_whence = SEEK_SET, .l_start = ABORT_LOCK_BYTE, .l_len = 1};
-}
-
-void rf_pr_mark_abort(int fd, bool is_pending)
-{
-	struct flock lock = make_abort_lock(is_pending ? F_RDLCK : F_UNLCK);
-
-	/* Without the lock, a restarted fencer still waits (rules PR_FIRST and PR_LATE). */
-	(void)fcntl(fd, F_OFD_SETLK, &lock);
-}
-
-bool rf_pr_is_abort_marked(int fd)
-{
-	struct flock lock = make_abort_lock(F_WRLCK);
-
-	return !fcntl(fd, F_OFD_GETLK, &lock) && lock.l_type != F_UNLCK &&
-	       lock.l_start == ABORT_LOCK_BYTE && lock.l_len == 1;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Detects the writes and aborts that are still pending in this host's kernel for a device. */
+/* Detects the writes that are still pending in this host's kernel for a device. */
 #ifndef RF_FENCE_FENCER_RESERVATION_HOST_ACTIVITY_H
 #define RF_FENCE_FENCER_RESERVATION_HOST_ACTIVITY_H
 
@@ -34,17 +34,6 @@ bool rf_pr_find_user(const char *device, bool is_joining, char *user, size_t use
 int rf_pr_set_read_only(const char *device, bool is_read_only);
 /* Return true if that flag is set or cannot be read. */
 bool rf_pr_is_read_only(const char *device);
-
-/*
- * Set or remove a file lock on the path device `fd` to show that a PREEMPT AND ABORT or
- * a REGISTER is pending. The lock lasts until the last thread of this process has exited, so it
- * outlives a killed fencer.
- */
-void rf_pr_mark_abort(int fd, bool is_pending);
-/*
- * Return true if another open file holds the lock that shows such a command on the device.
- */
-bool rf_pr_is_abort_marked(int fd);
 
 /* A queue probe tests whether a device processes requests, with a read in a worker thread. */
 

@@ -275,6 +275,15 @@ static void remove_own_late_key(struct rf_pr *p)
 	}
 }
 
+static bool has_withdrawn_path(const struct rf_pr *p)
+{
+	for (unsigned i = 0; i < p->path_count; i++)
+		if (p->path[i].condition.is_withdrawn)
+			return true;
+	return false;
+}
+
+/* A fenced host closes itself, because nothing else ends its holds (rule PR_KEEP). */
 static void monitor_without_epoch(struct rf_pr *p)
 {
 	const bool is_admitting = p->exclusion[p->node - 1].epoch > p->ended_epoch;
@@ -283,6 +292,8 @@ static void monitor_without_epoch(struct rf_pr *p)
 		remove_own_late_key(p);
 	if (rf_pr_is_fenced(p))
 		rf_pr_forget_changes(p);
+	if (rf_pr_is_fenced(p) && !p->is_closed && has_withdrawn_path(p))
+		rf_pr_close_host(p, false, &(struct rf_pr_result){0});
 	if (!p->is_closed)
 		rf_pr_begin_holds(p);
 	rf_pr_open_paths(p);

@@ -57,7 +57,8 @@ bool rf_pr_may_use_path(const struct rf_pr *p, unsigned path)
 {
 	if (p->key)
 		return p->path[path].verdict == RF_PR_PASSED && is_group_confirmed(p, path);
-	return !RF_RULE(PR_KEEP, !p->is_closed && !is_group_confirmed(p, path));
+	return !RF_RULE(PR_KEEP, !p->is_closed && (p->path[path].condition.is_withdrawn ||
+						   !is_group_confirmed(p, path)));
 }
 
 /* A restarted fencer leaves a working path in service, because its predecessor has tested it.

@@ -40,7 +40,7 @@ class Link:
     """Carries the requests of a storage path, or the frames from one host to another."""
 
     def __init__(self) -> None:
-        self.faults: list[str] = []  # Each entry is "loss", "stall" or "slow".
+        self.faults: list[str] = []  # Each entry is "loss", "stall" or "slow". A disk can also be "blocked".
         self.count = 0  # Counts the requests or frames so far.
         self.stalled: list[Callable[[bool], None]] = []
 
@@ -77,8 +77,8 @@ class DiskPath(Link, Device):
         self.publish_state()
 
     def publish_state(self) -> None:
-        write_attributes(self.scsi_device, {"state": "transport-offline" if "loss" in self.faults else "running",
-                                            "ioerr_cnt": hex(self.errors)})
+        state = "transport-offline" if "loss" in self.faults else "blocked" if "blocked" in self.faults else "running"
+        write_attributes(self.scsi_device, {"state": state, "ioerr_cnt": hex(self.errors)})
 
     def count_error(self) -> None:
         self.errors += 1

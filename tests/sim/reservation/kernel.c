@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/uevents.h"
-#include "fence/fencer/reservation/host_activity.h"
+#include "fence/fencer/reservation/marks.h"
 #include "fence/fencer/reservation/reservation.h"
 #include "world.h"
 
@@ -32,7 +32,7 @@ static struct file {
 	struct host *host; /* This pointer is NULL in an unused entry. */
 	struct path *path; /* This pointer is NULL unless the file is a disk. */
 	uint64_t diskseq;
-	bool is_marked; /* See rf_pr_mark_abort(). */
+	enum mark { MARK_NONE, MARK_SHARED, MARK_ON_HOLD } mark; /* See marks.h. */
 } files[FILES_MAX];
 
 /* These are the heap blocks of each fencer process. */
@@ -73,10 +73,12 @@ void __wrap_free(void *block)
 
 void kernel_reap(struct host *h)
 {
-	h->has_orphaned_mark &= scsi_has_orphan(h);
+	for_each_path (p, h)
+		p->has_orphaned_mark &= scsi_has_orphan(h);
 	for (struct file *f = files; f < files + FILES_MAX; f++)
 		if (f->host == h) {
-			h->has_orphaned_mark |= f->is_marked;
+			if (f->mark)
+				f->path->has_orphaned_mark = true;
 			*f = (struct file){0};
 		}
 	for (unsigned i = 0; i < BLOCKS_MAX; i++) {
@@ -89,7 +91,8 @@ static int new_file(struct path *p)
 {
 	for (unsigned i = 0; i < FILES_MAX; i++)
 		if (!files[i].host) {
-			files[i] = (struct file){running->host, p, p ? p->diskseq : 0, false};
+			files[i] =
+				(struct file){running->host, p, p ? p->diskseq : 0, MARK_NONE};
 			return FIRST_FILE + (int)i;
 		}
 	report_violation("the fencer of host %u leaks descriptors", running->host->number + 1);
@@ -103,17 +106,32 @@ static struct file *file_of(int fd)
 								    : NULL;
 }
 
-void rf_pr_mark_abort(int fd, bool is_pending)
+int rf_pr_mark_command(const struct rf_pr_blockdev *disk, bool is_hold_stable)
 {
-	file_of(fd)->is_marked = is_pending;
+	struct path *p = &running->host->path[disk->minor];
+	const int fd = new_file(p);
+
+	if (fd >= 0)
+		file_of(fd)->mark =
+			is_hold_stable && p->is_withdrawn ? MARK_ON_HOLD : MARK_SHARED;
+	return fd;
 }
 
 /* The descriptors of a killed process stay open until its last command has ended. */
-bool rf_pr_is_abort_marked(int fd)
+bool rf_pr_has_orphaned_mark(const struct rf_pr_blockdev *disk)
 {
-	const struct host *h = file_of(fd)->host;
+	return running->host->path[disk->minor].has_orphaned_mark &&
+	       scsi_has_orphan(running->host);
+}
 
-	return h->has_orphaned_mark && scsi_has_orphan(h);
+bool rf_pr_is_hold_marked(const struct rf_pr_blockdev *disk)
+{
+	const struct path *p = &running->host->path[disk->minor];
+
+	for (const struct file *f = files; f < files + FILES_MAX; f++)
+		if (f->path == p && f->mark == MARK_ON_HOLD)
+			return true;
+	return p->is_withdrawn && rf_pr_has_orphaned_mark(disk);
 }
 
 int rf_uevents_open(void)

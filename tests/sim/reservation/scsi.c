@@ -11,6 +11,7 @@
 
 #define ATTEMPTS_MAX 256u
 #define TIMEOUT_US (7 * SECOND) /* This value equals the kernel's BLK_MIN_SG_TIMEOUT. */
+#define BLOCKED_US (5 * SECOND) /* This is multipath's default for fast_io_fail_tmo. */
 #define QUEUED_US (5 * SECOND)  /* See mix.one_at_a_time. */
 
 static struct attempt {
@@ -110,6 +111,40 @@ static void inject_command_fault(struct attempt *a)
 		       times_out ? DID_TIME_OUT : DID_TRANSPORT_DISRUPTED);
 }
 
+static void on_disk_unblocked(void *attempt, uint64_t minor)
+{
+	struct attempt *a = attempt;
+	struct path *p = a->host ? &hosts[a->host->number].path[minor] : NULL;
+
+	if (p)
+		p->is_offline = p->cut;
+	if (p && !p->cut && p->nexus == a->nexus) {
+		on_command_arrival(a, true);
+	} else {
+		a->in_transit = false;
+		on_attempt_ended(a, DID_TRANSPORT_DISRUPTED);
+	}
+}
+
+/*
+ * The kernel blocks the disk just before a command, and keeps that command in its queue until
+ * the session is back. The fencer is often replaced, and its host fenced, in that time.
+ */
+static void block_disk(struct path *p, struct attempt *a)
+{
+	const uint64_t us = draw_time(SECOND, BLOCKED_US);
+
+	trace("host %u: path %u is blocked for %lu ms", p->host->number + 1, p->minor,
+	      (unsigned long)(us / MS));
+	p->is_offline = a->in_transit = true;
+	if (disturbed_until < now + us)
+		disturbed_until = now + us;
+	schedule_event(us, on_disk_unblocked, a, p->minor);
+	if (!one_in(4))
+		schedule_event(draw_time(MS, SECOND), fencer_restart, p->host, 0);
+	schedule_event(rng_below(&sim_rng, us), on_rival_claim, p->host, 1);
+}
+
 static bool is_change(const struct pr_command *o)
 {
 	return !o->in && o->action <= OUT_RESET;
@@ -165,6 +200,9 @@ static void send_attempt(struct path *p, struct attempt *a)
 		a->in_transit = true;
 		schedule_event(mix.grace_ms * MS, on_command_arrival, a, false);
 		schedule_event(MS, on_attempt_ended, a, DID_TRANSPORT_DISRUPTED);
+	} else if (mix.focus == FOCUS_PATHS && !faults_have_ended && creates_key(o) &&
+		   one_in(p->is_held ? 3 : 16)) {
+		block_disk(p, a);
 	} else if (rng_ppm(&sim_rng, get_fault_ppm(o))) {
 		inject_command_fault(a);
 	} else {

@@ -176,6 +176,7 @@ struct path {
 	uint64_t lost_diskseq, lost_key; /* A deleted disk of this path is held, unless 0. */
 	bool needs_fail;                 /* The driver has asked the guard to fail the path. */
 	bool sends_flushes;              /* See caching.h. */
+	bool has_orphaned_mark;          /* A dead process had marked a command (marks.h). */
 	uint32_t outages, errors;
 };
 
@@ -312,7 +313,6 @@ struct host {
 	/* The following fields model the fencer. */
 	void *state; /* This is the driver's private state. */
 	bool waits, is_stopping;
-	bool has_orphaned_mark; /* A dead process had a lock from rf_pr_mark_abort(). */
 	uint64_t paused_until, timer_at;
 	unsigned dies_in; /* The fencer is killed after this many boundaries, unless it is 0. */
 	bool has_new_disk;
