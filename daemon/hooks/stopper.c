@@ -11,11 +11,12 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "daemon/service/stop/thaw.h"
+#include "daemon/lib/cache/thaw.h"
 #include "daemon/service/stop/units.h"
 #include "daemon/service/stop/writeback.h"
 #include "runner.h"
@@ -56,27 +57,40 @@ static void write_back_and_unmount(struct hook_stop_packet *q, struct rf_unit_st
 	char error[RF_STOP_TEXT_BYTES], warning[RF_STOP_TEXT_BYTES] = "";
 	/* The devices of a service are gone when the writeback is repeated. */
 	const bool has_service = rf_writeback_has_service(q->order.name);
-	const struct rf_writeback writeback = {
+	const struct rf_volume_storage storage = {
 		.volume = q->order.name,
 		.devices = q->devices,
 		.devices_bytes = q->order.uses_server ? 0 : q->order.devices_bytes,
 		.quorum_disks = q->devices,
 		.quorum_disks_bytes = q->order.uses_server ? q->order.devices_bytes : 0,
-		.uses_server = q->order.uses_server && !has_service,
-		.warning = warning,
-		.stall_ms = q->order.stall_ms,
-		.on_wait = report_stop_progress,
-		.ctx = &q->order};
+		.uses_server = q->order.uses_server && !has_service};
+	const struct rf_writeback writeback = {.warning = warning,
+					       .stall_ms = q->order.stall_ms,
+					       .on_wait = report_stop_progress,
+					       .ctx = &q->order};
 
 	/* A process that kept a filesystem busy may have written until it was killed. */
-	if (rf_writeback_run(&writeback, error) && q->order.has_units &&
+	if (rf_volume_write_back(&storage, writeback, error) && q->order.has_units &&
 	    rf_units_stop_storage(units))
-		rf_writeback_run(&writeback, error);
+		(void)rf_volume_write_back(&storage, writeback, error);
 	if (*error)
 		send_stop_report(&q->order, RF_STOP_FAILED, error);
 	else
 		send_stop_report(&q->order, RF_STOP_WRITTEN,
 				 *warning ? warning : units->defect);
+}
+
+static void thaw_volume(const struct hook_stop_packet *q)
+{
+	const struct rf_volume_storage storage = {
+		.volume = q->order.name,
+		.devices = q->devices,
+		.devices_bytes = q->order.uses_server ? 0 : q->order.devices_bytes};
+	struct rf_volume_devices list;
+
+	(void)rf_volume_list_devices(&storage, &list);
+	rf_stack_thaw(list.paths, list.bytes);
+	free(list.paths);
 }
 
 [[noreturn]] static void run_stopper(struct hook_stop_packet *q, const sigset_t *go)
@@ -87,11 +101,11 @@ static void write_back_and_unmount(struct hook_stop_packet *q, struct rf_unit_st
 				     .on_wait = report_stop_progress,
 				     .ctx = &q->order};
 
-	if (q->order.has_units) {
+	if (q->order.has_units)
 		rf_units_hold(q->order.name);
-		rf_thaw_filesystems(q->order.name);
+	thaw_volume(q);
+	if (q->order.has_units)
 		rf_units_stop_programs(&units);
-	}
 	do
 		send_stop_report(&q->order, RF_STOP_UNITS_STOPPED, "");
 	while (sigtimedwait(go, NULL, &interval) < 0);

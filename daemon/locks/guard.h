@@ -12,6 +12,7 @@
 
 #include <sys/un.h>
 
+#include "daemon/lib/cache/watch.h"
 #include "daemon/lib/sys/helper.h"
 #include "daemon/lib/sys/process_tree.h"
 #include "ringfence/control.h"
@@ -114,15 +115,8 @@ struct rf_guard_luns {
 	int error_log;
 	off_t logged_errors; /* The size of that file at the last check; -1 = not watched yet.
 			      */
-	/* These devices stay open, so that they report each write error. */
-	struct rf_guard_watch {
-		int fd;
-		dev_t filesystem, device;
-		ino_t inode;
-		bool is_current;
-		char path[RF_GUARD_PATH_BYTES];
-	} *watch;
-	size_t watches;
+	struct rf_write_watch watch;
+	struct rf_stack_scan scan; /* Is valid during one request. */
 	bool has_marks;
 	uint64_t stall_mark[RF_DEVICES_MAX]; /* See rf_lun_get_stall_mark(). */
 	char write_error[RF_CTL_TEXT_BYTES]; /* Awaits RF_GUARD_ERROR_SEEN; "" = none. */

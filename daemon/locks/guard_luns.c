@@ -2,24 +2,19 @@
 /*
  * Drops and writes back the page cache of a pool's LUNs for one session (rule LOCK_WRITEBACK).
  *
- * Linux reports a write error to each descriptor that was open at the time, but to a later one
- * only if no process has received the error yet (errseq_sample() in lib/errseq.c). The guard
- * therefore keeps each LUN and each partition open. An open LV could not be deactivated, so the
- * guards of a pool share the errors that they receive from the other devices.
+ * The guard watches each LUN and each partition for write errors. An open LV could not be
+ * deactivated, so the guards of a pool share the errors that they receive from the other
+ * devices.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "daemon/lib/cache/lun_cache.h"
 #include "daemon/lib/cache/page_cache.h"
-#include "daemon/lib/sys/sysfs.h"
 #include "guard.h"
 #include "ringfence/error.h"
 
@@ -29,59 +24,6 @@ static bool report_lun_error(char text[RF_CTL_TEXT_BYTES], const char *path, int
 		snprintf(text, RF_CTL_TEXT_BYTES, "%.110s: Failed to flush the page cache: %s.",
 			 path, rf_error_text(-rc));
 	return !rc;
-}
-
-static int add_watch(struct rf_guard_luns *g, int fd, const char *path)
-{
-	struct rf_guard_watch *w;
-	struct stat st;
-
-	if (fstat(fd, &st))
-		return -errno;
-	for (w = g->watch; w < g->watch + g->watches; w++)
-		if (w->filesystem == st.st_dev && w->inode == st.st_ino &&
-		    w->device == st.st_rdev) {
-			w->is_current = true;
-			return 0;
-		}
-	w = reallocarray(g->watch, g->watches + 1, sizeof(*w));
-	if (!w)
-		return -ENOMEM;
-	g->watch = w;
-	w += g->watches;
-	*w = (struct rf_guard_watch){.fd = fcntl(fd, F_DUPFD_CLOEXEC, 0),
-				     .filesystem = st.st_dev,
-				     .device = st.st_rdev,
-				     .inode = st.st_ino,
-				     .is_current = true};
-	if (w->fd < 0)
-		return -errno;
-	snprintf(w->path, sizeof(w->path), "%s", path);
-	g->watches++;
-	return 0;
-}
-
-/* The partitions of a multipath device are maps with this prefix (kpartx/devmapper.c). */
-static int watch_partition(int fd, const char *path, const char *name, void *luns)
-{
-	char text[160];
-	const bool is_partition =
-		rf_sysfs_read_line(text, sizeof(text), "/sys/class/block/%s/partition", name) ||
-		(rf_sysfs_read_line(text, sizeof(text), "/sys/class/block/%s/dm/uuid", name) &&
-		 !strncmp(text, "part", 4));
-
-	return is_partition ? add_watch(luns, fd, path) : 0;
-}
-
-/* Opens a LUN. If its name has disappeared under the lock, the watched device is used. */
-static int open_lun(const struct rf_guard_luns *g, const char *path)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-
-	for (size_t i = 0; fd < 0 && errno == ENOENT && i < g->watches; i++)
-		if (!strcmp(g->watch[i].path, path))
-			fd = fcntl(g->watch[i].fd, F_DUPFD_CLOEXEC, 0);
-	return fd < 0 ? -errno : fd;
 }
 
 /* An append is atomic, but only a hole fits into a full filesystem. */
@@ -97,10 +39,11 @@ static int settle_device(struct rf_guard_luns *g, const struct rf_guard_request 
 			 const char *path)
 {
 	return rf_lun_settle(
-		path, (struct rf_lun_release){.is_buffered = q->flags & RF_GUARD_BUFFERED,
-					      .inflight_ms = q->inflight_ms,
-					      .on_write_error = log_write_error,
-					      .arg = g});
+		&g->scan, path,
+		(struct rf_lun_release){.is_buffered = q->flags & RF_GUARD_BUFFERED,
+					.inflight_ms = q->inflight_ms,
+					.on_write_error = log_write_error,
+					.arg = g});
 }
 
 /* A LUN that has hung since before the grant cannot have writes of the session. */
@@ -109,7 +52,7 @@ static int settle_lun(struct rf_guard_luns *g, const struct rf_guard_request *q,
 {
 	const uint64_t mark = g->stall_mark[index];
 
-	if (mark && !q->inflight_ms && mark == rf_lun_get_stall_mark(path))
+	if (mark && !q->inflight_ms && mark == rf_lun_get_stall_mark(&g->scan, path))
 		return 0;
 	return settle_device(g, q, path);
 }
@@ -121,7 +64,7 @@ static int settle_lun(struct rf_guard_luns *g, const struct rf_guard_request *q,
 static int serve_lun(struct rf_guard_luns *g, const struct rf_guard_request *q, uint32_t index,
 		     uint32_t step)
 {
-	const int fd = open_lun(g, q->device[index]);
+	const int fd = rf_watch_open_device(&g->watch, q->device[index]);
 	char path[32];
 	int rc;
 
@@ -132,10 +75,9 @@ static int serve_lun(struct rf_guard_luns *g, const struct rf_guard_request *q, 
 		return fd;
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	if (step == RF_GUARD_WATCH)
-		rc = add_watch(g, fd, q->device[index])
-			     ?: rf_lun_visit(path, watch_partition, g);
+		rc = rf_watch_add(&g->watch, fd, q->device[index]);
 	else
-		rc = step == RF_GUARD_DROP ? rf_lun_cache_drop(path)
+		rc = step == RF_GUARD_DROP ? rf_lun_cache_drop(&g->scan, path)
 					   : settle_lun(g, q, index, path);
 	close(fd);
 	return rc;
@@ -155,15 +97,14 @@ static bool serve_all_luns(struct rf_guard_luns *g, const struct rf_guard_reques
 /* The device has left the pool, or its name has moved to another one. It can still have dirty
  * pages. */
 static void end_watch(struct rf_guard_luns *g, const struct rf_guard_request *q,
-		      struct rf_guard_watch *w)
+		      struct rf_watched_device *w)
 {
 	char path[32];
 
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", w->fd);
 	report_lun_error(g->write_error, w->path, settle_device(g, q, path));
 	report_lun_error(g->write_error, w->path, rf_page_cache_take_error(w->fd));
-	close(w->fd);
-	*w = g->watch[--g->watches];
+	rf_watch_remove(&g->watch, w);
 }
 
 /* Watches exactly the current devices. */
@@ -172,13 +113,13 @@ static bool update_watches(struct rf_guard_luns *g, const struct rf_guard_reques
 {
 	if (g->logged_errors < 0)
 		g->logged_errors = lseek(g->error_log, 0, SEEK_END);
-	for (size_t i = 0; i < g->watches; i++)
-		g->watch[i].is_current = false;
+	g->watch.includes_partitions = g->watch.keeps_older_errors = true;
+	rf_watch_expire(&g->watch);
 	if (!serve_all_luns(g, q, RF_GUARD_WATCH, text))
 		return false;
-	for (size_t i = g->watches; i-- > 0;)
-		if (!g->watch[i].is_current)
-			end_watch(g, q, &g->watch[i]);
+	for (size_t i = g->watch.devices; i-- > 0;)
+		if (g->watch.device[i].is_expired)
+			end_watch(g, q, &g->watch.device[i]);
 	return true;
 }
 
@@ -186,7 +127,7 @@ static void collect_write_errors(struct rf_guard_luns *g)
 {
 	const off_t logged = lseek(g->error_log, 0, SEEK_END);
 
-	for (const struct rf_guard_watch *w = g->watch; w < g->watch + g->watches; w++)
+	rf_each_watched_device (&g->watch, w)
 		report_lun_error(g->write_error, w->path, rf_page_cache_take_error(w->fd));
 	/* A session that began without a LUN has watched nothing. */
 	if (logged != MAX(g->logged_errors, 0))
@@ -206,8 +147,8 @@ static bool settle_luns(struct rf_guard_luns *g, const struct rf_guard_request *
 	return !*text;
 }
 
-bool rf_guard_luns_serve(struct rf_guard_luns *g, const struct rf_guard_request *q,
-			 char text[RF_CTL_TEXT_BYTES])
+static bool perform_lun_steps(struct rf_guard_luns *g, const struct rf_guard_request *q,
+			      char text[RF_CTL_TEXT_BYTES])
 {
 	if ((q->flags & RF_GUARD_SETTLE && !settle_luns(g, q, text)) ||
 	    (q->flags & RF_GUARD_WATCH && !update_watches(g, q, text)) ||
@@ -216,7 +157,19 @@ bool rf_guard_luns_serve(struct rf_guard_luns *g, const struct rf_guard_request 
 	/* The marks are valid only if the session cannot have written before. */
 	for (uint32_t i = 0; !g->has_marks && q->flags & RF_GUARD_FIRST_LOCK && i < q->devices;
 	     i++)
-		g->stall_mark[i] = rf_lun_get_stall_mark(q->device[i]);
+		g->stall_mark[i] = rf_lun_get_stall_mark(&g->scan, q->device[i]);
 	g->has_marks = true;
 	return true;
+}
+
+bool rf_guard_luns_serve(struct rf_guard_luns *g, const struct rf_guard_request *q,
+			 char text[RF_CTL_TEXT_BYTES])
+{
+	const bool walks = q->flags & (RF_GUARD_SETTLE | RF_GUARD_DROP);
+	const bool is_done = report_lun_error(text, "The loop devices",
+					      walks ? rf_stack_scan_devices(&g->scan) : 0) &&
+			     perform_lun_steps(g, q, text);
+
+	rf_stack_scan_free(&g->scan);
+	return is_done;
 }

@@ -12,6 +12,8 @@ $(eval $(call rf_program,rf-crowd,tests/lib/idle_processes.c,,))
 $(eval $(call rf_program,rf-hold,tests/lib/freeze.c,,))
 $(eval $(call rf_program,rf-lock-client,tests/lib/lock_client.c,libringfence,))
 $(eval $(call rf_program,rf-lun-user,tests/lib/lun_user.c,librf-fencer $(RF_LIB),))
+$(B)/bin/rf-lun-user: private LDLIBS += -Wl,--wrap=usleep
+$(eval $(call rf_program,rf-stack,tests/lib/stack.c,$(RF_LIB),))
 $(eval $(call rf_program,rf-relay,tests/lib/lossy_relay.c,,))
 $(eval $(call rf_program,rf-mock-supervisor,tests/lib/mock_supervisor.c,libringfence,))
 $(eval $(call rf_program,rf-step,tests/lib/step.c,librf-steps libringfence $(RF_LIB),))
@@ -45,6 +47,7 @@ E2E_TESTS := \
 	tests/e2e/service-records.sh \
 	tests/e2e/orderly-stop.sh \
 	tests/e2e/stop-writeback.sh \
+	tests/e2e/device-stack.sh \
 	tests/e2e/stop-quorum-path.sh \
 	tests/e2e/pool-stop.sh \
 	tests/e2e/handover-superseded.sh \

@@ -63,6 +63,24 @@ expect_exit 0 tool 1 lock pool0 data "${put[@]}" "${lun[1]}" stale
 expect_exit 0 tool 2 lock --no-flush pool0 data head -c 6 "${lun[2]}"
 expect_output '^second$'
 
+say "The same holds for a loop device on the LUN, even if another namespace has attached it."
+upper=() holders=()
+for node in 1 2; do
+	upper[node]=$(unshare --mount losetup --find --show --offset 1M "${lun[node]}")
+	lab_exclude_udev "${upper[node]}"
+	sleep infinity <"${upper[node]}" &
+	holders+=($!)
+	LAB_PIDS+=($!)
+	must 30 "the loop device is open" test "/proc/$!/fd/0" -ef "${upper[node]}"
+	losetup --detach "${upper[node]}" # This takes effect at the last close.
+done
+for value in first second; do
+	expect_exit 0 tool 1 lock pool0 data "${put[@]}" "${upper[1]}" $value
+	expect_value 2 "${upper[2]}" $value
+done
+kill "${holders[@]}"
+wait "${holders[@]}"
+
 say "A child writes after the command has exited."
 mkfifo "$LAB/go"
 tool 1 lock pool0 data -c "(read line <$LAB/go; ${put[*]} ${lun[1]} child) &"

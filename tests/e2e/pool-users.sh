@@ -26,7 +26,9 @@ must 20 "a reader is no user" "$LAB_BIN/rf-lun-user" read "$lun" "$lun"
 expect_user write "$LAB/node" '^process .*(rf-lun-user)'
 expect_user thread "$lun" '^process .*(rf-lun-user)'
 expect_user map "$lun" '^a mapping of process'
-expect_user send "$lun" '^a file sent to process'
+expect_user receive "$lun" '^process .*(rf-lun-user)'
+expect_user send-and-read "$lun" '^a file sent to process'
+must 20 "another file in a socket is no user" "$LAB_BIN/rf-lun-user" send-and-read /dev/null "$lun"
 must 20 "an exclusive claim is found" eval \
 	"'$LAB_BIN/rf-lun-user' claim $lun $lun | grep -q '^a hidden user of loop'"
 "$LAB_BIN/rf-lun-user" ring "$lun" "$lun" >"$LAB/ring.log"

@@ -74,11 +74,11 @@ lab_attach_loop "$LAB/small/data"
 LAB_DATA=$LAB_LOOP
 lab_conf 1 >"$LAB/node1.conf"
 
-# fails SCRIPT: SCRIPT opens the descriptor 3, to which data is written after the storage has failed.
+# fails SCRIPT [AFTER]: SCRIPT opens the descriptor 3, to which data is written after the storage has failed.
 fails() {
 	rm -f "$LAB/small/filler"
 	expect_exit 0 fallocate --punch-hole --length 320M "$LAB/small/data"
-	start_user "$1; cat /dev/zero >small/filler 2>/dev/null || head -c 1M /dev/urandom >&3"
+	start_user "$1; cat /dev/zero >small/filler 2>/dev/null || head -c 1M /dev/urandom >&3; ${2:-true}"
 	expect "$1: the backing filesystem is full" [ "$(stat -f -c %a "$LAB/small")" = 0 ]
 	expect_exit 74 tool 1 resign "$LAB_VOLUME"
 	expect_output "writeback of $LAB_DATA failed"
@@ -93,3 +93,12 @@ for type in ext4 xfs; do
 	fails "$file; umount -l mnt"
 	fails "$file; mount -t tmpfs none mnt"
 done
+
+# The last close writes the cache back, so the error precedes the stop.
+fails 'exec 3<>$device' 'exec 3>&-'
+
+say "An error from before the epoch does not fail its stop."
+expect_exit 0 dd if=/dev/urandom of="$LAB_DATA" bs=1M seek=300 count=1 status=none
+expect "the write is lost" cmp -s -i 300M:0 -n 1M "$LAB/small/data" /dev/zero
+start_user true
+expect_exit 0 tool 1 resign "$LAB_VOLUME"

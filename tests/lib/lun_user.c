@@ -9,6 +9,8 @@
  *   read, write, claim   hold a read-only, a writable or an exclusive descriptor
  *   thread               hold a writable descriptor that only another thread has
  *   map, ring, send      hold only a mapping, a file of an io_uring, or a descriptor in flight
+ *   receive              like send, and receive the descriptor when the search first sleeps
+ *   send-and-read        like send, and also hold a read-only descriptor
  *
  * Prints the user and exits with 1 if one is found. Exits with 77 if io_uring is unavailable.
  */
@@ -27,6 +29,8 @@
 #include "fence/fencer/reservation/host_activity.h"
 
 static pthread_barrier_t has_own_table;
+static int pair[2];
+static bool receives;
 
 static void require(bool is_ok, const char *operation)
 {
@@ -69,7 +73,6 @@ static void send_to_socket(int fd)
 	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(fd))] = {0};
 	struct msghdr message = {.msg_control = control, .msg_controllen = sizeof(control)};
 	struct cmsghdr *header = CMSG_FIRSTHDR(&message);
-	int pair[2];
 
 	header->cmsg_level = SOL_SOCKET;
 	header->cmsg_type = SCM_RIGHTS;
@@ -79,6 +82,19 @@ static void send_to_socket(int fd)
 		"sendmsg");
 }
 
+int __real_usleep(useconds_t us);
+int __wrap_usleep(useconds_t us);
+
+int __wrap_usleep(useconds_t us)
+{
+	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+	struct msghdr message = {.msg_control = control, .msg_controllen = sizeof(control)};
+
+	if (receives)
+		recvmsg(pair[1], &message, MSG_DONTWAIT);
+	return __real_usleep(us);
+}
+
 static void hold_device(const char *kind, const char *node)
 {
 	int fd = open(node, !strcmp(kind, "read")    ? O_RDONLY
@@ -86,13 +102,16 @@ static void hold_device(const char *kind, const char *node)
 						     : O_RDWR);
 
 	require(fd >= 0, node);
+	receives = !strcmp(kind, "receive");
+	if (!strcmp(kind, "send-and-read"))
+		require(open(node, O_RDONLY) >= 0, node);
 	if (!strcmp(kind, "thread"))
 		pass_to_thread();
 	else if (!strcmp(kind, "map"))
 		require(mmap(NULL, 4096, PROT_READ, MAP_SHARED, fd, 0) != MAP_FAILED, "mmap");
 	else if (!strcmp(kind, "ring"))
 		register_with_ring(fd);
-	else if (!strcmp(kind, "send"))
+	else if (receives || !strncmp(kind, "send", 4))
 		send_to_socket(fd);
 	else
 		return;

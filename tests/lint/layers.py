@@ -14,7 +14,7 @@ _TABLE: list[tuple[str, str]] = [
     # Formats, areas, configuration and system calls
     ("daemon/lib/format", ""),
     ("daemon/lib/sys", ""),
-    ("daemon/lib/cache", ""),
+    ("daemon/lib/cache", "sys"),
     ("daemon/lib", "daemon/lib/sys"),
     ("daemon/lib/status", ""),
     ("daemon/lib/log", "format sys"),
@@ -58,9 +58,9 @@ _TABLE: list[tuple[str, str]] = [
     ("fence/dm", ""),
     ("fence/nbdkit", "daemon/lib/area"),
     ("fence/fencer", "daemon/lib/sys"),
-    ("fence/fencer/cache", "fence/fencer daemon/lib/cache daemon/lib/sys"),
+    ("fence/fencer/cache", "fence/fencer daemon/lib/cache"),
     ("fence/fencer/gate", "cache daemon/lib/area daemon/lib/inflight"),
-    ("fence/fencer/reservation", "cache gate daemon/lib/format daemon/lib/array"),
+    ("fence/fencer/reservation", "gate daemon/lib/cache daemon/lib/format daemon/lib/array"),
     ("fence/fencer/target", "fence/fencer daemon/lib daemon/lib/sys"),
     ("fence/fencer/main.c", "gate reservation target"),
 

@@ -15,7 +15,7 @@
 
 #include <cmocka.h>
 
-#include "daemon/service/stop/loops.h"
+#include "daemon/lib/cache/loops.h"
 #include "daemon/service/stop/writeback.h"
 
 #define LOOPS 16u
@@ -96,7 +96,8 @@ static void test_processes_do_not_follow_the_devices(void **)
 	for (unsigned i = 0; i < LOOPS; i++)
 		attach_loop(control, file, i);
 
-	assert_true(rf_writeback_run(&(struct rf_writeback){.volume = marker}, error));
+	assert_true(rf_volume_write_back(&(struct rf_volume_storage){.volume = marker},
+					 (struct rf_writeback){}, error));
 	assert_int_equal(forks, 0);
 
 	assert_int_equal(count_answered_loops(), LOOPS);

@@ -20,7 +20,7 @@
 
 #include "daemon/lib/sys/mount_table.h"
 #include "daemon/lib/sys/process.h"
-#include "daemon/service/stop/mounts.h"
+#include "daemon/lib/cache/mounts.h"
 
 /* This major number is reserved for local use, and the node is never opened. */
 #define DEVICE makedev(60, 123)

@@ -25,52 +25,6 @@ struct write_counts {
 	bool has_reads;
 };
 
-static int visit_stack(const char *path, const char *name, rf_lun_action *action, void *arg);
-
-/* Visits the devices in a sysfs directory of the device `name` whose names have a prefix. */
-static int visit_upper_devices(const char *name, const char *directory, const char *prefix,
-			       rf_lun_action *action, void *arg)
-{
-	const struct dirent *entry;
-	char path[PATH_MAX];
-	int first = 0;
-	DIR *list;
-
-	snprintf(path, sizeof(path), "/sys/class/block/%s/%s", name, directory);
-	list = opendir(path);
-	if (!list)
-		return errno == ENOENT ? 0 : -errno;
-	while ((entry = readdir(list))) {
-		int rc;
-
-		if (*entry->d_name == '.' || strncmp(entry->d_name, prefix, strlen(prefix)))
-			continue;
-		snprintf(path, sizeof(path), "/dev/%s", entry->d_name);
-		rc = visit_stack(path, entry->d_name, action, arg);
-		first = first ?: rc;
-	}
-	closedir(list);
-	return first;
-}
-
-/*
- * Applies the action from the top down, as a write moves. A partition is a subdirectory whose
- * name starts with the name of its disk. A device that has been removed needs no action.
- */
-static int visit_stack(const char *path, const char *name, rf_lun_action *action, void *arg)
-{
-	int holders = *name ? visit_upper_devices(name, "holders", "", action, arg) : 0;
-	int partitions = *name ? visit_upper_devices(name, ".", name, action, arg) : 0;
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	int rc = fd < 0 ? -errno : action(fd, path, name, arg);
-
-	if (fd >= 0)
-		close(fd);
-	if (rc == -ENOENT || (fd < 0 && (rc == -ENXIO || rc == -ENODEV)))
-		rc = 0;
-	return holders ?: partitions ?: rc;
-}
-
 /* Returns the kernel name of a block device, or "". `target` must be zeroed. */
 static const char *get_kernel_name(const char *path, char target[PATH_MAX])
 {
@@ -84,11 +38,13 @@ static const char *get_kernel_name(const char *path, char target[PATH_MAX])
 	return readlink(link, target, PATH_MAX - 1) < 0 ? "" : basename(target);
 }
 
-int rf_lun_visit(const char *path, rf_lun_action *action, void *arg)
+static int visit_open_devices(const struct rf_stack_scan *scan, const char *path,
+			      rf_stack_visitor *visit, void *ctx)
 {
-	char target[PATH_MAX] = "";
-
-	return visit_stack(path, get_kernel_name(path, target), action, arg);
+	return rf_stack_visit(
+		&(struct rf_stack_walk){
+			.scan = scan, .access = RF_STACK_OPEN, .visit = visit, .ctx = ctx},
+		path);
 }
 
 static int read_counters(const char *name, const char *file, uint64_t *value, int count)
@@ -138,25 +94,33 @@ static bool is_mounted_ext4(const char *name)
  * pages of other locks. It therefore runs only if clean pages remain. It is impossible on a
  * read-only device.
  */
-static int drop_cached_pages(int fd, const char *path, const char *name, void *arg)
+static int drop_cached_pages(const struct rf_stack_device *d, void *has_loops)
 {
 	struct rf_page_counts pages;
 	int rc;
 
-	(void)arg;
-	if (is_mounted_ext4(name))
+	*(bool *)has_loops |= d->loops > 0;
+	if (is_mounted_ext4(d->name))
 		return 0;
-	rc = -posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-	if (rc || rf_page_cache_count(path, &pages) ||
+	rc = -posix_fadvise(d->fd, 0, 0, POSIX_FADV_DONTNEED);
+	if (rc || rf_page_cache_count(d->path, &pages) ||
 	    pages.cached <= MAX(pages.dirty, pages.in_writeback))
 		return rc;
-	rc = rf_page_cache_invalidate(path);
+	rc = rf_page_cache_invalidate(d->path);
 	return rc == -EPERM || rc == -EROFS || rc == -EACCES ? 0 : rc;
 }
 
-int rf_lun_cache_drop(const char *path)
+/*
+ * A loop device reads through the cache below it. The readahead of another holder can therefore
+ * refill it with stale data until that cache has been dropped too.
+ */
+int rf_lun_cache_drop(const struct rf_stack_scan *scan, const char *path)
 {
-	return rf_lun_visit(path, drop_cached_pages, NULL);
+	bool has_loops = false;
+	const int rc = visit_open_devices(scan, path, drop_cached_pages, &has_loops);
+
+	return rc || !has_loops ? rc
+				: visit_open_devices(scan, path, drop_cached_pages, &has_loops);
 }
 
 /*
@@ -165,14 +129,14 @@ int rf_lun_cache_drop(const char *path)
  * write. If other holders leave no such moment, the device must complete as many requests as
  * were pending, and must keep working for the time that remains in `release`.
  */
-static int settle_device(int fd, const char *path, const char *name, void *release)
+static int settle_device(const struct rf_stack_device *d, void *release)
 {
+	const char *name = d->name;
 	struct rf_lun_release *r = release;
-	int rc = r->is_buffered && !is_mounted_ext4(name) ? rf_page_cache_write_fd(fd) : 0;
+	int rc = r->is_buffered && !is_mounted_ext4(name) ? rf_page_cache_write_fd(d->fd) : 0;
 	struct write_counts first, now;
 	uint64_t completed = 0;
 
-	(void)path;
 	if (rc && r->on_write_error)
 		r->on_write_error(r->arg);
 	rc = rc ?: count_writes(name, &first);
@@ -188,7 +152,8 @@ static int settle_device(int fd, const char *path, const char *name, void *relea
 	return rc;
 }
 
-int rf_lun_settle(const char *path, struct rf_lun_release release)
+int rf_lun_settle(const struct rf_stack_scan *scan, const char *path,
+		  struct rf_lun_release release)
 {
 	char target[PATH_MAX] = "";
 	uint64_t has_counters = 1;
@@ -201,7 +166,7 @@ int rf_lun_settle(const char *path, struct rf_lun_release release)
 	if (release.inflight_ms && *target && !(rf_read_through_queues(path) && has_counters))
 		for (; release.inflight_ms; release.inflight_ms--)
 			usleep(POLL_US);
-	return rf_lun_visit(path, settle_device, &release);
+	return visit_open_devices(scan, path, settle_device, &release);
 }
 
 /* In Linux 6.1, each bio-based map of device-mapper reports that its statistics are off. */
@@ -251,21 +216,22 @@ uint64_t rf_lun_get_progress(const char *path)
 }
 
 /* Until a write completes, a new write increases this sum and nothing reduces it. */
-static int add_to_mark(int fd, const char *path, const char *name, void *mark)
+static int add_to_mark(const struct rf_stack_device *d, void *mark)
 {
 	struct rf_page_counts pages = {0};
 	struct write_counts w;
-	int rc = count_writes(name, &w) ?: rf_page_cache_count(path, &pages);
+	int rc = count_writes(d->name, &w) ?: rf_page_cache_count(d->path, &pages);
 
-	(void)fd;
 	*(uint64_t *)mark +=
 		(w.completed << 32) + w.merged + w.pending + pages.dirty + pages.in_writeback;
 	return rc;
 }
 
-uint64_t rf_lun_get_stall_mark(const char *path)
+uint64_t rf_lun_get_stall_mark(const struct rf_stack_scan *scan, const char *path)
 {
 	uint64_t mark = 0;
 
-	return !rf_lun_get_progress(path) || rf_lun_visit(path, add_to_mark, &mark) ? 0 : mark;
+	return !rf_lun_get_progress(path) || visit_open_devices(scan, path, add_to_mark, &mark)
+		       ? 0
+		       : mark;
 }

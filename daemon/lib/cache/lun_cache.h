@@ -9,6 +9,8 @@
 
 #include <stdint.h>
 
+#include "stack.h"
+
 /* Describes what the holder of a lock may have left in the kernel. */
 struct rf_lun_release {
 	bool is_buffered; /* The holder has used the page cache. */
@@ -20,17 +22,13 @@ struct rf_lun_release {
 };
 
 /*
- * These functions apply to the LUN at `path` and to all devices above it. They continue after
- * an error, and return the first -errno or 0. The first follows the acquisition of a lock, and
- * the second waits for the holder's writes before the release.
+ * These functions apply to the stack of the LUN at `path`, but sync no filesystem. They
+ * continue after an error, and return the first -errno or 0. The first follows the acquisition
+ * of a lock, and the second waits for the holder's writes before the release.
  */
-int rf_lun_cache_drop(const char *path);
-int rf_lun_settle(const char *path, struct rf_lun_release release);
-
-/* The device is open as `fd`. Its kernel `name` is empty unless it is a block device. */
-typedef int rf_lun_action(int fd, const char *path, const char *name, void *arg);
-/* Applies an action to the same devices from the top down. Returns the first -errno or 0. */
-int rf_lun_visit(const char *path, rf_lun_action *action, void *arg);
+int rf_lun_cache_drop(const struct rf_stack_scan *scan, const char *path);
+int rf_lun_settle(const struct rf_stack_scan *scan, const char *path,
+		  struct rf_lun_release release);
 
 /*
  * Returns the number of requests that the device with this kernel name has completed. If its
@@ -44,6 +42,6 @@ uint64_t rf_lun_get_progress(const char *path);
  * Returns 0, or a value that also changes when a program writes. If two results are equal, the
  * LUN hangs and nothing was written to it in between.
  */
-uint64_t rf_lun_get_stall_mark(const char *path);
+uint64_t rf_lun_get_stall_mark(const struct rf_stack_scan *scan, const char *path);
 
 #endif

@@ -33,9 +33,12 @@ int rf_page_cache_write_fd(int fd)
 	return sync_file_range(fd, 0, 0, flags) ? -errno : 0;
 }
 
+/* lseek(2) on a device would wait for a blocked writer (blkdev_llseek() in block/fops.c). */
 int rf_page_cache_take_error(int fd)
 {
-	const off_t beyond_end = lseek(fd, 0, SEEK_END);
+	uint64_t bytes;
+	const off_t beyond_end =
+		ioctl(fd, BLKGETSIZE64, &bytes) ? lseek(fd, 0, SEEK_END) : (off_t)bytes;
 
 	return sync_file_range(fd, beyond_end, 1, SYNC_FILE_RANGE_WAIT_BEFORE) ? -errno : 0;
 }

@@ -320,8 +320,7 @@ static void note_mounted_service(void *text, const char *volume, const char *ser
 
 enum rf_step_result rf_devices_stop(const char *volume, char text[RF_STEP_TEXT_BYTES])
 {
-	const struct rf_writeback writeback = {.volume = volume,
-					       .stall_ms = RF_WRITEBACK_STALL_MS};
+	const struct rf_writeback writeback = {.stall_ms = RF_WRITEBACK_STALL_MS};
 	enum rf_step_result result;
 
 	*text = 0;
@@ -331,7 +330,8 @@ enum rf_step_result rf_devices_stop(const char *volume, char text[RF_STEP_TEXT_B
 		return result;
 	/* The fence refuses these writes unless this host is still the leader. */
 	if (rf_writeback_has_service(volume) && !is_cut_off(volume) &&
-	    !rf_writeback_run(&writeback, text))
+	    !rf_volume_write_back(&(struct rf_volume_storage){.volume = volume}, writeback,
+				  text))
 		fprintf(stderr, "%s\n", text);
 	result = rf_devices_cut(volume, text);
 	if (result)

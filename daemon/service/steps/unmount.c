@@ -17,7 +17,7 @@
 #include "daemon/lib/sys/pidfd.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "daemon/lib/sys/text.h"
-#include "daemon/service/stop/mounts.h"
+#include "daemon/lib/cache/mounts.h"
 #include "filesystems.h"
 #include "mount_point.h"
 

@@ -4,7 +4,7 @@
 #ifndef RF_DAEMON_SERVICE_STOP_NBD_CLIENTS_H
 #define RF_DAEMON_SERVICE_STOP_NBD_CLIENTS_H
 
-#include "loops.h"
+#include "daemon/lib/cache/loops.h"
 
 /* `is_local` is false for a loop device that no mount of the caller's namespace is related to.
  */

@@ -1,20 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Writes back every filesystem and page cache on a volume, in all mount namespaces. */
+/* Lists the devices through which this host can write to a volume, and writes them back. */
 #ifndef RF_DAEMON_SERVICE_STOP_WRITEBACK_H
 #define RF_DAEMON_SERVICE_STOP_WRITEBACK_H
 
-#include <stddef.h>
-#include <stdint.h>
-
+#include "daemon/lib/cache/writeback.h"
 #include "progress.h"
 
-/* This time without a completed request exceeds a path failover with iSCSI's defaults. */
-#define RF_WRITEBACK_STALL_MS 30000u
-
-struct rf_writeback {
+struct rf_volume_storage {
 	/* Names the volume, whose devices in /dev/ringfence are always included. */
 	const char *volume;
-	/* Lists further devices as an argz(3) vector. A missing device has no cache. */
+	/* Lists further devices as an argz(3) vector. */
 	const char *devices;
 	size_t devices_bytes;
 	/* The volume is on an NBD server, to which any NBD client of this host may lead. */
@@ -22,22 +17,22 @@ struct rf_writeback {
 	/* This argz(3) vector lists devices that are no such clients. */
 	const char *quorum_disks;
 	size_t quorum_disks_bytes;
-	/*
-	 * Receives the failure of an NBD client that is one of several, and so may belong to
-	 * another volume. Has RF_STOP_TEXT_BYTES. If it is NULL, every failure counts.
-	 */
-	char *warning;
-	uint32_t stall_ms; /* The writeback of a device fails after this time without progress.
-			    */
-	rf_stop_progress_fn *on_wait; /* May be NULL. */
-	void *ctx;
 };
 
-/*
- * Writes the caches back in child processes, so the caller never blocks on the storage. Returns
- * true, or false with the first cause in `text`. A failed device does not affect the others.
- */
-bool rf_writeback_run(const struct rf_writeback *request, char text[RF_STOP_TEXT_BYTES]);
+struct rf_volume_devices {
+	char *paths; /* An argz(3) vector, which the caller frees. */
+	size_t bytes;
+	/* Counts the NBD clients at the end of `paths` that may belong to another volume. */
+	size_t doubtful;
+};
+
+/* Returns 0, or -errno with an incomplete list. */
+[[nodiscard]] int rf_volume_list_devices(const struct rf_volume_storage *storage,
+					 struct rf_volume_devices *list);
+/* Calls rf_writeback_run() with that list in place of the devices of `request`. */
+[[nodiscard]] bool rf_volume_write_back(const struct rf_volume_storage *storage,
+					struct rf_writeback request,
+					char text[RF_STOP_TEXT_BYTES]);
 /* Returns true if a generated service provides the devices of a volume. */
 bool rf_writeback_has_service(const char *volume);
 

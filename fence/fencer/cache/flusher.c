@@ -11,12 +11,16 @@
 
 #include "daemon/lib/sys/clock.h"
 #include "fence/fencer/driver.h"
+#include "daemon/lib/cache/filesystem.h"
 #include "daemon/lib/cache/page_cache.h"
+#include "daemon/lib/cache/watch.h"
 #include "flusher.h"
 #include "ringfence/error.h"
-#include "stack.h"
+#include "ringfence/gate.h"
 
 #define CACHE_PARAM "cache="
+/* The names of a service's maps start with this prefix (daemon/service/steps/maps.h). */
+#define SERVICE_MAP_PREFIX "ringfence-"
 #define MS_NS 1000000ull
 #define RECHECK_MIN_NS (100 * MS_NS)
 #define RECHECK_MAX_NS (2000 * MS_NS)
@@ -58,6 +62,9 @@ static struct flusher_state {
 	 * interval.
 	 */
 	uint64_t recheck_ns, recheck_interval_ns;
+	/* Holds the loop devices and this namespace's mounts while the thread works. */
+	struct rf_stack_scan scan;
+	int scan_error;
 } flusher = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 /*
@@ -100,7 +107,8 @@ static int invalidate_device(const struct rf_stack_device *device, void *reply)
 		rf_page_cache_count(device->path, &counts) ?: (long long)counts.cached;
 	int rc;
 
-	if (!pages || (pages < 0 && device->has_partitions) || rf_stack_is_mounted(device))
+	if (!pages || (pages < 0 && device->has_partitions) ||
+	    rf_filesystem_exists(&flusher.scan.mounts, device))
 		return 0;
 	rc = rf_page_cache_invalidate(device->path);
 	if (pages < 0 && (rc == -EPERM || rc == -EROFS || rc == -EACCES))
@@ -111,7 +119,7 @@ static int invalidate_device(const struct rf_stack_device *device, void *reply)
 
 static int check_unmounted(const struct rf_stack_device *device, void *reply)
 {
-	if (!rf_stack_is_mounted(device))
+	if (!rf_filesystem_exists(&flusher.scan.mounts, device))
 		return 0;
 	rf_reply_set_text(reply,
 			  "%.40s is mounted while this node is not leader, so its cache can "
@@ -120,12 +128,29 @@ static int check_unmounted(const struct rf_stack_device *device, void *reply)
 	return -EBUSY;
 }
 
-static int visit_all_stacks(rf_stack_visitor visit, struct rf_fence_reply *reply)
+/*
+ * A file has one cache for all of its users. Gates and the maps of services are replaced for
+ * each epoch, and opening them here could make the replacement fail.
+ */
+static bool needs_no_flush(const struct rf_stack_device *device)
 {
+	return !device->number ||
+	       (device->link == RF_STACK_HOLDER &&
+		(rf_block_matches(device->block, "dm/uuid", RF_GATE_UUID_PREFIX "*") ||
+		 rf_block_matches(device->block, "dm/name", SERVICE_MAP_PREFIX "*")));
+}
+
+static int visit_all_stacks(rf_stack_visitor *visit, struct rf_fence_reply *reply)
+{
+	const struct rf_stack_walk walk = {.scan = &flusher.scan,
+					   .access = RF_STACK_NODE,
+					   .is_excluded = needs_no_flush,
+					   .visit = visit,
+					   .ctx = reply};
 	int first = 0;
 
 	for (unsigned i = 0; i < flusher.device_count; i++) {
-		int rc = rf_stack_walk(flusher.device[i], visit, reply);
+		int rc = rf_stack_visit(&walk, flusher.device[i]) ?: flusher.scan_error;
 
 		if (rc && !*reply->text)
 			rf_reply_set_text(reply, "Failed to list the devices on %.60s: %s",
@@ -176,8 +201,12 @@ static void serve_flush(const struct rf_fence_request *request)
 	struct rf_fence_reply reply = make_flush_reply(request);
 	int rc = visit_all_stacks(drop_device, &reply);
 
-	if (!rc && request->flags & RF_FENCE_FLUSH_INVALIDATE)
+	if (!rc && request->flags & RF_FENCE_FLUSH_INVALIDATE) {
 		rc = visit_all_stacks(invalidate_device, &reply);
+		/* The new epoch must not inherit the writes that the fence has rejected. */
+		for (unsigned i = 0; i < flusher.device_count; i++)
+			rf_stack_discard_errors(&flusher.scan, flusher.device[i]);
+	}
 	if (rc) {
 		reply.result = RF_FENCE_FAILED;
 		reply.error = -rc;
@@ -247,7 +276,15 @@ static void *run_flusher_thread(void *unused)
 		struct flush_work work = take_flush_work(now_ns);
 		struct rf_fence_reply unsolicited =
 			make_flush_reply(&(struct rf_fence_request){0});
+		const bool is_recheck_due = flusher.recheck_ns && now_ns >= flusher.recheck_ns;
 
+		/* Each renewal of the lease wakes this thread. */
+		if (!work.next_pass_ns && !work.write_back && !work.request.verb &&
+		    !is_recheck_due)
+			continue;
+		flusher.scan_error =
+			rf_stack_scan_devices(&flusher.scan)
+				?: rf_mounts_load_process(&flusher.scan.mounts, getpid());
 		/*
 		 * While the lease is valid, only write back dirty pages, because this node may
 		 * remain the leader. After the lease deadline, also drop the cache.
@@ -258,10 +295,11 @@ static void *run_flusher_thread(void *unused)
 			visit_all_stacks(drop_device, &unsolicited);
 		if (work.request.verb) {
 			serve_flush(&work.request);
-		} else if (flusher.recheck_ns && now_ns >= flusher.recheck_ns) {
+		} else if (is_recheck_due) {
 			check_mounts(&unsolicited);
 			send_flush_reply(&unsolicited);
 		}
+		rf_stack_scan_free(&flusher.scan);
 	}
 	return NULL;
 }

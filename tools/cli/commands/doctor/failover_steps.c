@@ -254,11 +254,11 @@ static int control_leader_target(const char *verb, const char *volume)
 static int write_volume_back(const struct status_volume *v, struct progress *progress)
 {
 	const struct rf_config_volume *c = get_volume_config(v);
-	struct rf_writeback w = {.volume = v->name,
-				 .uses_server = rf_config_find_fence(c, RF_CAP_USES_SERVER),
-				 .stall_ms = RF_WRITEBACK_STALL_MS,
-				 .on_wait = note_stop_progress,
-				 .ctx = progress};
+	struct rf_volume_storage w = {
+		.volume = v->name, .uses_server = rf_config_find_fence(c, RF_CAP_USES_SERVER)};
+	const struct rf_writeback request = {.stall_ms = RF_WRITEBACK_STALL_MS,
+					     .on_wait = note_stop_progress,
+					     .ctx = progress};
 	char *devices = NULL, error[RF_STOP_TEXT_BYTES];
 	bool is_written;
 
@@ -266,7 +266,7 @@ static int write_volume_back(const struct status_volume *v, struct progress *pro
 		if (argz_add(&devices, &w.devices_bytes, rf_config_device(local.config, c, i)))
 			check_alloc(NULL);
 	w.devices = devices;
-	is_written = rf_writeback_run(&w, error);
+	is_written = rf_volume_write_back(&w, request, error);
 	free(devices);
 	return is_written ? 0
 			  : fail(RF_EXIT_IO, "%s The test has not fenced this host.", error);

@@ -2,7 +2,9 @@
 /* Queries the loop devices with LOOP_GET_STATUS64 (loop(4)). See loops.h. */
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <linux/loop.h>
+#include <linux/openat2.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -12,12 +14,15 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/param.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "daemon/lib/sys/block.h"
 #include "daemon/lib/sys/process.h"
+#include "daemon/lib/sys/sysfs.h"
 #include "loops.h"
 
 #define QUERY_TIMEOUT_MS 3000
@@ -44,23 +49,48 @@ bool rf_loop_device_is_on(const struct rf_loop_device *l, const struct rf_mounts
 	return l->lower ? l->lower == device : has_path_on(l->file, mounts, device);
 }
 
-static int add_loop_device(struct rf_loop_devices *loops, const struct rf_block *disk,
+/*
+ * Returns true if a backing file may be a device node. sysfs shows the path relative to its
+ * mount if that was detached (d_path() in fs/d_path.c), as happens to /dev when a mount
+ * namespace ends. RESOLVE_CACHED keeps the lookup from blocking (openat2(2)).
+ */
+static bool may_be_device_node(const char *file)
+{
+	const struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_CACHED};
+	const int fd = (int)syscall(SYS_openat2, AT_FDCWD, file, &how, sizeof(how));
+	struct statx st = {0};
+
+	if (fd < 0)
+		return !fnmatch("/dev/*", file, 0) || !fnmatch("/mapper/*", file, 0) ||
+		       !fnmatch("/*", file, FNM_PATHNAME) || !fnmatch("* (deleted)", file, 0);
+	statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &st);
+	close(fd);
+	return !S_ISREG(st.stx_mode);
+}
+
+/* A loop device of size 0 has no cache. The reservation fencer holds paths with such devices.
+ */
+static int add_loop_device(struct rf_loop_devices *loops, const char *name,
 			   const struct rf_mounts *mounts)
 {
 	struct rf_loop_device *l;
+	struct rf_block disk;
 	char file[PATH_MAX];
 
-	if (!rf_block_read(disk, "loop/backing_file", file, sizeof(file)))
+	if (!rf_sysfs_read_line(file, sizeof(file), "/sys/block/%s/loop/backing_file", name))
+		return errno == EMFILE || errno == ENFILE || errno == ENOMEM ? -errno : 0;
+	if ((!mounts && !may_be_device_node(file)) ||
+	    rf_block_find_by_name(&disk, "/sys", name) || rf_block_matches(&disk, "size", "0"))
 		return 0;
 	l = reallocarray(loops->loop, loops->count + 1, sizeof(*l));
 	if (!l)
 		return -ENOMEM;
 	loops->loop = l;
 	l += loops->count;
-	*l = (struct rf_loop_device){.number = rf_block_number(disk),
+	*l = (struct rf_loop_device){.number = rf_block_number(&disk),
 				     .file = strdup(file),
-				     .is_on_fuse = has_path_on(file, mounts, 0)};
-	snprintf(l->path, sizeof(l->path), "/dev/%.20s", rf_block_name(disk));
+				     .is_on_fuse = mounts && has_path_on(file, mounts, 0)};
+	snprintf(l->path, sizeof(l->path), "/dev/%.20s", name);
 	loops->count += !!l->file;
 	return l->file ? 0 : -ENOMEM;
 }
@@ -164,16 +194,20 @@ static int query_loop_devices(struct rf_loop_devices *loops)
 	return rc;
 }
 
+/* Each release of a lock runs this function, so it resolves no link of an unused device. */
 int rf_loop_devices_load(struct rf_loop_devices *loops, const struct rf_mounts *mounts)
 {
-	struct rf_block_iter disks;
+	DIR *disks = opendir("/sys/block");
+	const struct dirent *e;
 	int rc = 0;
 
 	*loops = (struct rf_loop_devices){0};
-	rf_block_iter_begin_disks(&disks, "/sys", "loop");
-	while (!rc && rf_block_iter_next(&disks))
-		rc = add_loop_device(loops, &disks.block, mounts);
-	rf_block_iter_end(&disks);
+	if (!disks)
+		return errno == ENOENT ? 0 : -errno;
+	while (!rc && (e = readdir(disks)))
+		if (!strncmp(e->d_name, "loop", 4))
+			rc = add_loop_device(loops, e->d_name, mounts);
+	closedir(disks);
 	return query_loop_devices(loops) ?: rc;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds the storage below each loop device, which sysfs does not list as a holder. */
-#ifndef RF_DAEMON_SERVICE_STOP_LOOPS_H
-#define RF_DAEMON_SERVICE_STOP_LOOPS_H
+#ifndef RF_DAEMON_LIB_CACHE_LOOPS_H
+#define RF_DAEMON_LIB_CACHE_LOOPS_H
 
 #include "mounts.h"
 
@@ -22,7 +22,11 @@ struct rf_loop_devices {
 #define rf_each_loop_device(list, l) \
 	for (struct rf_loop_device *l = (list)->loop; l < (list)->loop + (list)->count; l++)
 
-/* Lists the attached loop devices. Waits only briefly for their storage. Returns 0 or -errno.
+/*
+ * Lists the attached loop devices that have a size. Waits only briefly for their storage.
+ * Returns 0 or -errno. If `mounts` is NULL, only those on a block device are wanted. The call
+ * then usually starts no process, but misses a node outside /dev that only another namespace
+ * has.
  */
 int rf_loop_devices_load(struct rf_loop_devices *loops, const struct rf_mounts *mounts);
 void rf_loop_devices_free(struct rf_loop_devices *loops);

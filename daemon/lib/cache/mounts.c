@@ -32,6 +32,7 @@ static int add_mount(void *scan, struct libmnt_fs *fs)
 	const struct mount_scan *s = scan;
 	struct rf_mounts *mounts = s->mounts;
 	struct rf_mount m = {.device = rf_mount_get_device(fs),
+			     .id = (unsigned)mnt_fs_get_id(fs),
 			     .pid = s->pid,
 			     .is_local = s->namespace == s->own_namespace};
 	struct rf_mount *grown;
@@ -149,6 +150,29 @@ int rf_mounts_load(struct rf_mounts *mounts)
 	tdestroy(s.views, free);
 	closedir(processes);
 	return error;
+}
+
+int rf_mounts_load_process(struct rf_mounts *mounts, pid_t pid)
+{
+	struct mount_scan s = {
+		.mounts = mounts, .own_namespace = read_mount_namespace("self"), .pid = pid};
+	char text[32];
+
+	*mounts = (struct rf_mounts){0};
+	snprintf(text, sizeof(text), "%d", (int)pid);
+	s.namespace = read_mount_namespace(text);
+	snprintf(text, sizeof(text), "/proc/%d/mountinfo", (int)pid);
+	return rf_mount_table_visit(text, add_mount, &s);
+}
+
+const struct rf_mount *rf_mounts_find(const struct rf_mounts *mounts, dev_t device)
+{
+	const struct rf_mount *found = NULL;
+
+	for (const struct rf_mount *m = mounts->mount; m < mounts->mount + mounts->count; m++)
+		if (device && m->device == device && (!found || m->is_local > found->is_local))
+			found = m;
+	return found;
 }
 
 void rf_mounts_free(struct rf_mounts *mounts)
