@@ -50,6 +50,7 @@ include tests/coverage.mk
 check-release: RF_STRICT = 1
 check-release: export MINUTES = 2
 check-release: export PAIRS_EACH = 8
+check-release: export PAIRS_DRAW = 16
 
 # Everything is built first, because compiling would disturb the suites that depend on the clock.
 # A test that does not build fails in its own suite.

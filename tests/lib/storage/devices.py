@@ -71,8 +71,7 @@ class Keeper:
     def keep(self, fd: int) -> None:
         socket.send_fds(self.socket, [b"."], [fd])
 
-    @staticmethod
-    def restore(loops: list[int]) -> None:
+    def restore(self, loops: list[int]) -> None:
         names = {os.path.basename(os.readlink(f"/proc/self/fd/{fd}")) for fd in loops}
         for fd in loops:
             fcntl.ioctl(fd, BLKROSET, bytes(4))

@@ -2,19 +2,15 @@
 """Builds the hosts of one lab, runs commands on them, and acts as their service manager."""
 import asyncio
 import contextlib
-import json
 import os
-import re
 import signal
 import subprocess
 import time
-from collections.abc import Callable, Coroutine
-from datetime import datetime
+from collections.abc import Callable, Coroutine, Sequence
 from pathlib import Path
 from typing import Any
 
-from devices import Keeper
-from fabric import ADDED_LUN, LUNS, QUORUM, REMOVED_LUN, SCRATCH, Array, Switch
+from fabric import QUORUM, SCRATCH, Array, Switch
 from host import DiskPath, StorageHost
 from lun import LIBRARIES
 
@@ -23,8 +19,7 @@ HEARTBEAT, SUSPECT, LEASE = 1, 4, 5
 TICK = 0.25
 PROGRESS_TIMEOUT = 45  # Anything that must happen in bounded time happens within this time.
 COMMAND_TIMEOUT = 150
-MEMBERS = 3  # The pool has one more node ID, for a host that joins.
-CLOCK_STEP = 3600  # See tests/lib/clockshift.c.
+OVERLOAD = 1.5  # A lab that does not run for this long has itself stalled its storage and network.
 FINAL_EXIT_CODES = (64, 65, 77, 78, 107)  # See RestartPreventExitStatus in ringfenced.service.
 
 # The last command keeps the namespaces of the host.
@@ -70,12 +65,18 @@ def read_process_state(pid: int) -> str:
         return "Z"
 
 
+def read_parent(pid: int) -> int:
+    return int(Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2].split()[1])
+
+
 def send_signal(pid: int, number: int) -> None:
     with contextlib.suppress(ProcessLookupError):
         os.kill(pid, number)
 
 
 class Host:
+    """A subclass adds the configuration of a pool or a volume."""
+
     def __init__(self, cluster: "Cluster", node: int) -> None:
         self.cluster, self.node = cluster, node
         self.storage = StorageHost(cluster.array.server, SCRATCH / str(self), node)
@@ -84,20 +85,14 @@ class Host:
                             "RF_LAB_HOST": str(self.storage.directory)}
         self.config = cluster.directory / f"{self}.conf"
         self.log = cluster.directory / f"{self}.log"
+        self.log.touch()
         self.init_pid = 0
         self.daemon_pid = 0  # Is 0 while no daemon runs.
         self.is_member = False
         self.outages: set[str] = set()  # Names the events that keep the daemon from running.
         self.log_offset = 0  # The log of the current daemon starts here.
-        self.is_starting = False
         self.is_exit_expected = False
         self.is_dismissed = False  # An administrator has tried to stop or fence the host, and has not restarted it.
-        self.is_fenced = False
-        self.is_retired = False
-        self.has_failed = False  # The host has been unable to renew its lease, or has been dismissed.
-        # The list of LUNs that the host has declared lies between these two sets.
-        self.certain_luns = self.paths.keys() - {QUORUM, ADDED_LUN}
-        self.possible_luns = set(self.certain_luns)
 
     def __str__(self) -> str:
         return f"host{self.node}"
@@ -110,7 +105,6 @@ class Host:
 
     def boot(self) -> None:
         """Creates the namespaces. This function blocks, so it must run in another thread."""
-        directory = self.cluster.directory
         (self.storage.directory / "run/ringfence").mkdir()
         init = subprocess.Popen(["unshare", "-mnu", "sh", "-ec", BOOT_SCRIPT, str(self.node), self.storage.directory],
                                 stdout=subprocess.PIPE)
@@ -119,21 +113,22 @@ class Host:
         self.init_pid = init.pid
         port = f"eth{self.node}"
         subprocess.run(["ip", "link", "set", port, "netns", str(init.pid)], check=True)
-        self.spawn("ip", "-batch", "-", stdin=subprocess.PIPE).communicate(
-            f"link set lo up\naddress add 10.99.0.{self.node}/24 dev {port}\nlink set {port} up\n".encode())
-        self.config.write_text("\n".join([
-            "[cluster]", "name = lab", f"node-id = {self.node}",
-            "[network]", f"interface = {port}", "multicast = 239.255.74.11",
-            "[auth]", f"key-file = {directory}/key",
-            "[restart]", "after-crash = yes",
-            "[pool pool0]", *(f"device = {directory}/{lun}" for lun in sorted(self.certain_luns)),
-            f"area = {directory}/{QUORUM}", "fence = reservation", ""]))
+        subprocess.run(["nsenter", "-n", "-t", str(init.pid), "ip", "-batch", "-"], check=True, text=True,
+                       input=f"link set lo up\naddress add 10.99.0.{self.node}/24 dev {port}\nlink set {port} up\n")
+
+    def list_entry_words(self) -> list[str]:
+        """Returns the start of a command line that runs its remainder on this host."""
+        return ["nsenter", "-m", "-n", "-u", "-t", str(self.init_pid)]
+
+    def probe(self, *command: str) -> None:
+        """Causes traffic on a link of the host, even if the host is powered off."""
+        subprocess.Popen(["nsenter", "-n", "-t", str(self.init_pid), *command], stderr=subprocess.DEVNULL)
 
     def spawn(self, *command: str, **options: Any) -> subprocess.Popen[bytes]:
         with open(self.log, "ab", 0) as log:
             options = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, **options}
-            return subprocess.Popen(["nsenter", "-m", "-n", "-u", "-t", str(self.init_pid), *command],
-                                    process_group=0, env=self.environment, **options)
+            return subprocess.Popen([*self.list_entry_words(), *command], process_group=0, env=self.environment,
+                                    **options)
 
     async def run_tool(self, *arguments: str) -> tuple[int, str]:
         """Returns the exit status and the output of `ringfence`."""
@@ -145,12 +140,15 @@ class Host:
                 raise Failure("operation", f"`ringfence {arguments[0]}` hangs on {self}") from None
             file.seek(0)
             output = file.read().strip()
-        if status or "--json" not in arguments:
+        if "--json" not in arguments or (status and not output.startswith("{")):
             self.cluster.note(f"{self}: `ringfence {' '.join(arguments)}` exited with {status}: {output}")
         return status, output
 
     async def administer(self, *arguments: str) -> tuple[int, str]:
         return await self.run_tool(*arguments, "--config", str(self.config))
+
+    async def log_state(self) -> None:
+        await self.run_tool("status")
 
     async def supervise_daemon(self) -> None:
         """Runs the daemon whenever the host has no outage."""
@@ -168,24 +166,6 @@ class Host:
                 if status <= 0 or status in FINAL_EXIT_CODES:
                     self.cluster.report("daemon", f"the daemon of {self} exited with {status}")
                 await asyncio.sleep(1)
-
-    def update_start_state(self) -> None:
-        """Detects a new daemon that waits for its quorum disk, and therefore does not use the network yet."""
-        self.is_starting = False
-        if not self.paths[QUORUM].is_up:
-            log = self.log.read_bytes()[self.log_offset:]
-            # A new list of LUNs restarts the daemon, which logs that only when its last I/O has ended.
-            restart = max(log.rfind(b" restarting node="), log.rfind(b" reload: [pool pool0] device"))
-            self.is_starting = restart >= max(log.rfind(b" resumed "), log.rfind(b" joined "))
-
-    def find_resume_time(self) -> float:
-        """Returns when the daemon last began to serve requests, or the current time if it is still starting."""
-        log = self.log.read_bytes()[self.log_offset:]
-        events = re.findall(rb"([-0-9T:.]{23}Z) info (restarting|resumed|joined) node=", log)
-        if not events or events[-1][1] == b"restarting":
-            return time.monotonic()
-        age = time.time() - datetime.fromisoformat(events[-1][0].decode()).timestamp()
-        return time.monotonic() - age % CLOCK_STEP
 
     def signal_daemon(self, number: int) -> int:
         """Returns the process ID of the daemon."""
@@ -214,51 +194,31 @@ class Host:
             for pid in reversed(victims):
                 send_signal(pid, number)
 
-    def list_registered_luns(self) -> set[str]:
-        """Omits the LUN that is to be removed, because the keys on it stay."""
-        return {lun for lun, path in self.paths.items() if lun not in (QUORUM, REMOVED_LUN) and
-                path.lun.get_key(path.nexus)}
-
-    def can_evict(self, other: "Host") -> bool:
-        """Returns True if nothing that the manual names prevents this host from evicting a failed one."""
-        return (not self.has_hung_lun and not self.cluster.may_be_in_maintenance and
-                other.possible_luns <= self.certain_luns and len(self.possible_luns - other.certain_luns) <= 1)
-
     @property
     def reads_quorum(self) -> bool:
         return not self.outages and self.paths[QUORUM].is_up
 
-    @property
-    def can_renew(self) -> bool:
-        return self.reads_quorum and not any("loss" in self.paths[lun].faults for lun in LUNS)
-
-    @property
-    def has_hung_lun(self) -> bool:
-        return any("stall" in self.paths[lun].faults for lun in LUNS)
-
-    def hears(self, other: "Host") -> bool:
-        return (self.cluster.switch.links[other.node, self.node].is_up and
-                not any(host.outages or host.is_starting for host in (self, other)))
-
 
 class Cluster:
-    def __init__(self, directory: Path, host_count: int, extra_luns: list[str], keeper: Keeper) -> None:
+    """A subclass creates the array and the hosts."""
+
+    array: Array
+    hosts: Sequence[Host]
+    disk_groups: dict[str, tuple[str, ...]]  # Maps the first word of a storage fault to keys of Host.paths.
+
+    def __init__(self, directory: Path, host_count: int, lease: int) -> None:
         self.directory = directory
-        self.array = Array(directory, [QUORUM, *LUNS, *extra_luns], keeper, self.note, self.report)
         self.switch = Switch(range(1, host_count + 1))
-        self.hosts = [Host(self, node) for node in self.switch.ports]
-        self.leases = {LEASE}  # Holds both lease times while a change may be in progress.
-        self.may_be_in_maintenance = False
-        self.is_in_maintenance = False  # All hosts have applied the mode, and none had failed before.
-        self.mailbox_lock = asyncio.Lock()  # `ringfence fence` and `ringfence maintenance` must not overlap.
-        self.lock_records_offset = 0
+        self.leases = {lease}  # Holds both lease times while a change may be in progress.
         self.signalled_at = 0.0  # A daemon was last signalled at this time.
         self.violations: dict[str, str] = {}  # Holds the first violation that each oracle has found.
+        self.remarks: dict[str, str] = {}  # These findings do not fail the pair.
+        self.is_overloaded = False
         self.tasks: list[asyncio.Task[None]] = []
         self.queries: list[asyncio.Task[object]] = []  # These add the state at each violation to the history.
 
     @property
-    def members(self) -> list[Host]:
+    def members(self) -> Sequence[Host]:
         return [host for host in self.hosts if host.is_member]
 
     def note(self, text: str) -> None:
@@ -270,8 +230,17 @@ class Cluster:
         if oracle not in self.violations:
             self.violations[oracle] = text
             self.note(f"VIOLATION {oracle}: {text}")
-            self.queries += [asyncio.create_task(query) for host in self.members if host.reads_quorum
-                             for query in (host.run_tool("status"), host.administer("locks"))]
+            self.queries += [asyncio.create_task(host.log_state()) for host in self.members if host.reads_quorum]
+
+    async def await_tick(self) -> float:
+        """Returns the elapsed time, and detects an overloaded machine."""
+        before = time.monotonic()
+        await asyncio.sleep(2 * TICK)
+        elapsed = time.monotonic() - before
+        if elapsed > 2 * TICK + OVERLOAD:
+            self.note(f"the lab did not run for {elapsed:.1f} s")
+            self.is_overloaded |= not self.violations
+        return elapsed
 
     def start_task(self, work: Coroutine[None, None, None]) -> asyncio.Task[None]:
         async def run_and_report() -> None:
@@ -282,21 +251,3 @@ class Cluster:
 
         self.tasks.append(asyncio.create_task(run_and_report()))
         return self.tasks[-1]
-
-    async def start(self) -> None:
-        for host in self.hosts:
-            await host.attach_disks()
-            await asyncio.to_thread(host.boot)
-        await self.hosts[0].run_tool("-q", "keygen", f"{self.directory}/key")
-        status, output = await self.hosts[0].run_tool(
-            *f"--json -q format --yes --cluster lab --pool pool0 --nodes {MEMBERS + 1} --reserve whole --history 8 "
-             f"--profile fast --heartbeat {HEARTBEAT}s --suspect {SUSPECT}s --lease {LEASE}s --in-flight {LEASE}s "
-             f"--isolation {2 * SUSPECT}s --slot-timeout {LEASE + 1}s".split(), f"{self.directory}/{QUORUM}")
-        if status:
-            raise Failure("setup", output)
-        layout = json.loads(output[output.index("{"):])["layout"]
-        self.lock_records_offset = next(part["offset_bytes"] for part in layout if part["part"] == "lock records")
-        for host in self.hosts[:MEMBERS]:
-            self.start_task(host.supervise_daemon())
-        if not await wait_until(lambda: all(host.list_registered_luns() for host in self.hosts[:MEMBERS])):
-            raise Failure("setup", "the hosts did not join the pool")

@@ -9,12 +9,12 @@ import contextlib
 import fcntl
 import os
 import struct
-from collections.abc import Callable
+from collections.abc import Sequence
 from pathlib import Path
 
 from devices import DeviceServer, Keeper
 from host import Link
-from lun import Judge, Lun
+from lun import Lun
 
 QUORUM = "quorum"
 LUNS = ("lun1", "lun2")
@@ -25,11 +25,10 @@ TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x2, 0x1000  # These values are from
 
 
 class Array:
-    def __init__(self, directory: Path, disks: list[str], keeper: Keeper, note: Callable[[str], None],
-                 report: Callable[[str, str], None]) -> None:
+    def __init__(self, directory: Path, luns: Sequence[Lun], keeper: Keeper) -> None:
         self.server = DeviceServer(SCRATCH / "array", keeper)
-        self.luns = {disk: Lun(disk, Judge(True, report), note) for disk in disks}
-        for disk in disks:
+        self.luns = {lun.name: lun for lun in luns}
+        for disk in self.luns:
             (directory / disk).symlink_to(f"/run/{disk}")
 
 

@@ -10,9 +10,10 @@ import re
 import time
 from dataclasses import dataclass
 
-from cluster import HEARTBEAT, LEASE, PROGRESS_TIMEOUT, SUSPECT, TICK, Host, wait_until
+from cluster import HEARTBEAT, LEASE, PROGRESS_TIMEOUT, SUSPECT, TICK, wait_until
 from fabric import LUNS, QUORUM
-from workload import ISOLATION_TIMEOUT, Client, Workload
+from pool_cluster import PoolHost
+from pool_workload import ISOLATION_TIMEOUT, Client, Workload
 
 RENEWAL_TIMEOUT = max(LEASE, 8) + SUSPECT
 # A timeout starts at the last heartbeat before a fault, and ends at the first one after the repair.
@@ -23,7 +24,6 @@ NOTIFICATION_TIMEOUT = 12
 EVICTOR_TIMEOUT = 90 + 2 * SUSPECT  # Without the network, a failing eviction gives way after this time.
 ARRIVAL_MARGIN = 5  # Requests that arrive within this time may be served in any order.
 FIRST_WRITE = 3  # A guest writes for the first time within this time after its grant.
-OVERLOAD = 1.5  # A lab that does not run for this long has itself stalled its storage and network.
 
 
 @dataclass
@@ -49,18 +49,12 @@ class Oracles:
         self.report = self.cluster.report
         self.records = {host: HostRecord() for host in self.cluster.hosts}
         self.last_holders: dict[str, Client] = {}
-        self.is_overloaded = False
         workload.on_event = self.check_event
         self.cluster.array.luns[LUNS[0]].on_write = self.check_write
 
     async def watch(self) -> None:
         while True:
-            before = time.monotonic()
-            await asyncio.sleep(2 * TICK)
-            elapsed = time.monotonic() - before
-            if elapsed > 2 * TICK + OVERLOAD:
-                self.cluster.note(f"the lab did not run for {elapsed:.1f} s")
-                self.is_overloaded |= not self.cluster.violations
+            elapsed = await self.cluster.await_tick()
             self.workload.read_events()
             for host in self.cluster.members:
                 host.update_start_state()
@@ -70,7 +64,7 @@ class Oracles:
                 self.check_exclusion(client)
                 self.check_notification(client)
 
-    def update_record(self, host: Host, elapsed: float) -> None:
+    def update_record(self, host: PoolHost, elapsed: float) -> None:
         record, now = self.records[host], time.monotonic()
         others = [other for other in self.cluster.hosts if other is not host and (other.is_member or other.outages)]
         if host.can_renew:
@@ -93,7 +87,7 @@ class Oracles:
         if not self.is_working(host) or host.has_hung_lun or len(self.cluster.leases) > 1:
             record.disturbed_at = now
 
-    def is_working(self, host: Host) -> bool:
+    def is_working(self, host: PoolHost) -> bool:
         return host.can_renew and not host.is_dismissed and self.records[host].has_keys
 
     # ---- G1: a lock protects the data ----
@@ -134,7 +128,7 @@ class Oracles:
 
     # ---- G2: a live host keeps its locks ----
 
-    def check_keys(self, host: Host) -> None:
+    def check_keys(self, host: PoolHost) -> None:
         record, has_keys = self.records[host], host.list_registered_luns().issuperset(LUNS)
         if has_keys != record.has_keys:
             self.cluster.note(f"{host} has {'registered' if has_keys else 'lost a key'}")
@@ -224,7 +218,7 @@ class Oracles:
 
     # ---- the state after the repair ----
 
-    async def check_status(self, host: Host) -> None:
+    async def check_status(self, host: PoolHost) -> None:
         deadline = time.monotonic() + PROGRESS_TIMEOUT
         while time.monotonic() < deadline:
             _, output = await host.run_tool("--json", "status")

@@ -9,8 +9,9 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from cluster import LEASE, TICK, Cluster, Failure, Host, read_process_state, send_signal, wait_for_exit, wait_until
+from cluster import LEASE, TICK, Failure, read_process_state, send_signal, wait_for_exit, wait_until
 from fabric import LUNS
+from pool_cluster import PoolCluster, PoolHost
 
 # The default of at least 30 s would outlast the faults.
 ISOLATION_TIMEOUT = 3 * LEASE
@@ -21,7 +22,7 @@ class Client:
     """Represents a session of libringfence, or a job under `ringfence lock`."""
 
     number: int
-    host: Host
+    host: PoolHost
     lock: str
     kind: str  # Is "exclusive" or "shared" for a session, "guest" for a job that writes to a LUN, or "job".
     process: subprocess.Popen[bytes]
@@ -78,7 +79,7 @@ class Client:
 
 
 class Workload:
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: PoolCluster) -> None:
         self.cluster = cluster
         self.clients: list[Client] = []
         self.is_draining = False  # Each client ends as soon as it has its lock.
@@ -90,7 +91,7 @@ class Workload:
     def select(self, *states: str) -> list[Client]:
         return [client for client in self.clients if client.state in states]
 
-    def request(self, host: Host, lock: str, kind: str, turn_seconds: float = 0) -> Client:
+    def request(self, host: PoolHost, lock: str, kind: str, turn_seconds: float = 0) -> Client:
         """Starts a client that waits for the lock without a limit."""
         number = len(self.clients)
         command = ["rf-pair-client", str(number), kind, lock]
@@ -108,7 +109,7 @@ class Workload:
             client.send(b"l")
         return client
 
-    async def hold(self, host: Host, lock: str, kind: str) -> Client:
+    async def hold(self, host: PoolHost, lock: str, kind: str) -> Client:
         client = self.request(host, lock, kind)
         if not await wait_until(lambda: client.state == "held"):
             raise Failure("setup", f"{client} did not get a free lock")
@@ -161,7 +162,7 @@ class Workload:
             client.send(b"u")
             asyncio.get_running_loop().call_later(TICK, client.send, b"l")
 
-    async def start(self, hosts: list[Host]) -> None:
+    async def start(self, hosts: list[PoolHost]) -> None:
         """Starts the locks that every pair has.
 
         Each host has a lock that no other host needs, and a guest for which both other hosts wait. Overlapping
