@@ -157,8 +157,8 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 	e.fence.epoch = r->epoch;
 	e.fence.result = r->result;
 	e.fence.error = r->error;
-	e.fence.is_partial =
-		r->verb == RF_FENCE_REVOKE && count_missing_devices(rf_config_of(m), r);
+	e.fence.is_partial = r->verb == RF_FENCE_REVOKE &&
+			     (r->error || count_missing_devices(rf_config_of(m), r));
 	e.fence.ruling_epoch = r->result == RF_FENCE_STALE ? replies[volume].newest_epoch : 0;
 	rf_area_dispatch(m->area_state, &e);
 }

@@ -281,17 +281,18 @@ static void copy_device_reply(const struct multi_device *all, unsigned i,
  * - any other error
  * - a wait during an EVICT request, which must not hide the error of another device
  * - STALE for a REVOKE request, which still proves that the device has no write in flight
+ * - success with an error, for a REVOKE request after which a write may remain in the array
  * - success
  */
 static unsigned get_reply_severity(uint32_t verb, const struct rf_fence_reply *r)
 {
 	if (r->result == RF_FENCE_OK)
-		return 0;
+		return r->error != 0;
 	if (r->result == RF_FENCE_STALE)
-		return verb == RF_FENCE_REVOKE ? 1 : 4;
+		return verb == RF_FENCE_REVOKE ? 2 : 5;
 	if (verb == RF_FENCE_EVICT && rf_fence_is_waiting(r->error))
-		return 1;
-	return rf_error_forbids_leading(r->error) ? 3 : 2;
+		return 2;
+	return rf_error_forbids_leading(r->error) ? 4 : 3;
 }
 
 /* Without missing-devices=, every device counts as present, so its errors fail the request. */

@@ -50,6 +50,9 @@ enum rf_fence_verb {
 	 * Epoch 0 selects any epoch that this node has open. A joining node sends epoch 0 with
 	 * the ID of its previous daemon run (incarnation), or with incarnation 0 if that ID is
 	 * unknown.
+	 *
+	 * With a reservation, the result OK can have an error. The host has no write left then,
+	 * but the array may have one, so the next owner does not get RF_FENCE_DRAINED.
 	 */
 	RF_FENCE_REVOKE = 2,
 	/*

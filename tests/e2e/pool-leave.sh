@@ -50,6 +50,16 @@ aborts=$(count_aborts 2)
 lab_start_pool 2
 expect_removal 2 1
 
+say "A host leaves just after it has lost its path, so the array may still have one of its writes (rule PR_FAILED)."
+lab_start_pool 1
+lab_array break-path 1 data loss
+lab_await_key_reads 2 3
+lab_array repair-path 1 data
+aborts=$(count_aborts 2)
+leave 1
+expect_exit 0 tool 2 fence --config "$LAB/node2.conf" 1 --wait
+expect "the removal of its key needs a reset" [ "$(count_aborts 2)" -gt "$aborts" ]
+
 say "Both hosts leave in maintenance mode."
 lab_start_pool 1
 expect_exit 0 tool 1 maintenance --config "$LAB/node1.conf" on --for 1h --reason test

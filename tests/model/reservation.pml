@@ -62,8 +62,8 @@ mtype = {
 	admitting, open, ended,
 	/* A path. The last three stages are holds. */
 	usable, untested, held, tested, confirmed,
-	/* The write. */
-	absent, queued, running,
+	/* The write. The host has given up an abandoned write, which the array still executes. */
+	absent, queued, running, abandoned,
 	/* The exclusion on one LUN. */
 	idle, registering, reading, delaying, preempting, aborting, lost, grace, waiting, excluded
 };
@@ -123,7 +123,8 @@ hidden byte no_stale_write, no_io_error, no_target_hang, host_closes, claimant_o
 #define ANY_KEY(test) (test(KEY(0)) || test(KEY(1)) || test(KEY(2)) || test(KEY(3)) || test(KEY(4)))
 #define ADMITS(l, p) (lun[l].holder == NOBODY || lun[l].holder == p || \
 		      (LIO -> lun[l].has_flag : lun[l].key[p] != 0))
-#define RUNS_ON(l) (write == running && l == WRITE_LUN)
+#define IS_IN_ARRAY (write == running || write == abandoned)
+#define RUNS_ON(l) (IS_IN_ARRAY && l == WRITE_LUN)
 #define PATH(l, p) path[2 * (l) + (p)]
 #define IS_HELD(l, p) (PATH(l, p) != usable && PATH(l, p) != untested)
 #define EACH_LUN(test) (test(0) && test(LUNS - 1))
@@ -203,7 +204,7 @@ inline forget_late_command() {
 proctype storage() {
 	bit l;
 end:	do
-	:: d_step { write == running ->
+	:: d_step { IS_IN_ARRAY ->
 		CHECK(no_stale_write, write_epoch >= opened);
 		end_write(absent) }
 	:: d_step { write == queued && PATH(WRITE_LUN, 0) == usable -> dispatch_write(0) }
@@ -240,10 +241,16 @@ end:	do
 #else
 #define IS_CLOSED (!writer)
 #endif
+/* The host cannot see an abandoned write. It knows the end only from the abort limit. */
+#ifdef NO_PR_FAILED
+#define HAS_NO_WRITE (write == absent || write == abandoned)
+#else
+#define HAS_NO_WRITE (write == absent)
+#endif
 #ifdef NO_PR_DRAIN
 #define IS_DRAINED true
 #else
-#define IS_DRAINED (write == absent)
+#define IS_DRAINED HAS_NO_WRITE
 #endif
 
 #ifdef NO_PR_TEST_WRITE
@@ -309,7 +316,7 @@ end:	do
 		    (host == open || (ADMITS_HOST && KEY(p) == epoch && IS_CLEAN)) ->
 		PATH(l, p) = usable }
 	/* The reload that removes a path from the map waits for its writes. */
-	:: d_step { host == open && !(RUNS_ON(l) && (IS_GROUPED || write_path == p)) &&
+	:: d_step { host == open && !(write == running && l == WRITE_LUN && (IS_GROUPED || write_path == p)) &&
 		    ((PATH(l, p) == untested && !PASSES_TEST) ||
 		     (PATH(l, p) == held && !IS_HELD(l, SIBLING))) ->
 		PATH(l, p) = held;
@@ -356,7 +363,7 @@ end:	do
 #ifdef NO_PR_LEAVE
 #define MAY_RELEASE true
 #else
-#define MAY_RELEASE (!writer && write == absent)
+#define MAY_RELEASE (!writer && HAS_NO_WRITE)
 #endif
 
 inline end_epoch() {
@@ -403,9 +410,9 @@ end:	do
 #define ABORT_SELECTS_WRITE (LIO -> !POOL && IS_VICTIM(HOLDER_KEY) : IS_VICTIM(KEY(write_path)))
 
 #ifdef NO_PR_RESET
-#define SENDS_ABORT (!has_drained[n])
+#define SENDS_ABORT true
 #else
-#define SENDS_ABORT (!has_drained[n] && !(POOL && LIO))
+#define SENDS_ABORT (!(POOL && LIO))
 #endif
 #ifdef NO_PR_FOLLOWS
 #define FOLLOWS true
@@ -658,6 +665,8 @@ end:	do
 	:: d_step { outages < OUTAGES && !is_down[0] -> fail_path(0, true) }
 	:: d_step { outages < OUTAGES && !is_down[1] -> fail_path(1, false) }
 	:: d_step { outages < OUTAGES && !is_down[1] -> fail_path(1, true) }
+	/* The write times out, and its repetition has completed. */
+	:: d_step { outages < OUTAGES && write == running -> outages++; write = abandoned }
 	:: is_down[0] = false
 	:: is_down[1] = false
 #endif

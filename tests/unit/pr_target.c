@@ -292,6 +292,16 @@ static bool sim_has_orphaned_command(void *dev)
 	return ((const struct host *)dev)->has_orphaned_command;
 }
 
+static uint64_t sim_find_last_failure_ms(void *dev)
+{
+	return ((const struct host *)dev)->failed_ms;
+}
+
+static void sim_forget_failures(void *dev)
+{
+	((struct host *)dev)->failed_ms = 0;
+}
+
 static bool sim_find_user(void *dev, bool is_joining, char *user, size_t user_bytes)
 {
 	(void)is_joining;
@@ -316,6 +326,8 @@ const struct rf_pr_ops sim_ops = {.list_paths = sim_paths,
 				  .set_read_only = sim_set_read_only,
 				  .is_read_only = sim_is_read_only,
 				  .is_idle = sim_is_idle,
+				  .find_last_failure_ms = sim_find_last_failure_ms,
+				  .forget_failures = sim_forget_failures,
 				  .find_user = sim_find_user,
 				  .has_orphaned_command = sim_has_orphaned_command};
 

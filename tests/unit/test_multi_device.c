@@ -258,6 +258,14 @@ static void a_missing_device_limits_the_evidence(void **state)
 	assert_int_equal(ask(RF_FENCE_REVOKE).present[0], 0x7);
 }
 
+static void a_revoke_reports_the_failed_write_of_any_device(void **state)
+{
+	(void)state;
+	fake[1].error = ETIME;
+	assert_int_equal(ask(RF_FENCE_REVOKE).result, RF_FENCE_OK);
+	assert_int_equal(ask(RF_FENCE_REVOKE).error, ETIME);
+}
+
 static void a_wait_hides_no_error(void **state)
 {
 	(void)state;
@@ -369,6 +377,8 @@ int main(void)
 						start_with_missing_device, down),
 		cmocka_unit_test_setup_teardown(a_missing_device_limits_the_evidence,
 						start_with_missing_device, down),
+		cmocka_unit_test_setup_teardown(a_revoke_reports_the_failed_write_of_any_device,
+						up, down),
 		cmocka_unit_test_setup_teardown(a_wait_hides_no_error, up, down),
 		cmocka_unit_test_teardown(pool_status_shows_a_key_on_one_device, down),
 		cmocka_unit_test(lanes_are_parallel_and_bounded),

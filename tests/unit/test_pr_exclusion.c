@@ -67,11 +67,36 @@ static void outdated_list_of_keys_admits_no_host(void **state)
 	assert_true(b.is_read_only);
 }
 
-static void drained_leader_needs_no_abort(void **state)
+static void drain_omits_the_wait_but_not_the_abort(void **state)
 {
 	(void)state;
+	t.array.target.has_complete_abort = false;
+	assert_waits(&b, 6, ORDINARY | RF_FENCE_DRAINED, 0);
+	assert_false(t.in_flight[0]);
 	t.no_abort_illegal = true;
-	assert_waits(&b, 6, RF_FENCE_DRAINED, 0);
+	assert_waits(&c, 7, RF_FENCE_DRAINED, 0);
+}
+
+static void revoke_reports_a_recent_failure(void **state)
+{
+	(void)state;
+	a.failed_ms = t.now_ms;
+	t.now_ms += ABORT_LIMIT_MS;
+	rf_pr_revoke(&a.pr, 5, &a.a);
+	assert_int_equal(a.a.result, RF_FENCE_OK);
+	assert_int_equal(a.a.error, ETIME);
+	t.now_ms++;
+	rf_pr_revoke(&a.pr, 5, &a.a);
+	assert_int_equal(a.a.error, 0);
+}
+
+static void host_that_follows_itself_outwaits_its_failed_write(void **state)
+{
+	(void)state;
+	assert_waits(&a, 6, ORDINARY, 0);
+	a.failed_ms = t.now_ms;
+	assert_waits(&a, 7, ORDINARY, ABORT_LIMIT_MS - GRACE_MS - 2);
+	assert_int_equal(a.failed_ms, 0);
 }
 
 static void opened_holder_proves_that_skipped_epochs_did_nothing(void **state)
@@ -216,7 +241,9 @@ int main(void)
 		TEST(first_trusted_abort_needs_no_wait),
 		TEST(ordinary_takeover_reads_only_after_its_abort),
 		TEST(outdated_list_of_keys_admits_no_host),
-		TEST(drained_leader_needs_no_abort),
+		TEST(drain_omits_the_wait_but_not_the_abort),
+		TEST(revoke_reports_a_recent_failure),
+		TEST(host_that_follows_itself_outwaits_its_failed_write),
 		TEST(opened_holder_proves_that_skipped_epochs_did_nothing),
 		TEST(missing_evidence_costs_the_abort_limit),
 		TEST(lun_that_may_be_missing_needs_an_old_holder),

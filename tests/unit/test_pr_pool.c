@@ -68,6 +68,7 @@ static void pending_abort_delays_no_other_eviction(void **state)
 	t.abort_ends_ms = UINT64_MAX;
 	assert_int_equal(evict(&c, 1, 2, ORDINARY, 0), RF_FENCE_FAILED);
 	assert_int_equal(c.a.error, EINPROGRESS);
+	t.key[4] = 0;
 	assert_int_equal(evict(&c, 2, 2, RF_FENCE_DRAINED, 0), RF_FENCE_OK);
 	assert_int_equal(t.now_ms, since);
 	t.abort_ends_ms = 0;

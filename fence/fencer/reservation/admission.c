@@ -169,6 +169,7 @@ static enum rf_pr_progress complete_admission(struct rf_pr *p, uint64_t key,
 		return RF_PR_FINISHED;
 	/* The daemon's next read of the claim confirms every REGISTER up to this point. */
 	rf_pr_forget_changes(p);
+	p->ops->forget_failures(p->dev);
 	p->key = key;
 	p->is_inherited = p->has_rejected_writes = false;
 	p->rejected_since_ms = 0;

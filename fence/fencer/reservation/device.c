@@ -261,6 +261,7 @@ static int dev_list_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, si
 	int found = discover_blockdevs(d, node, err, err_bytes);
 	unsigned n = 0;
 
+	rf_pr_dev_note_failures(d, node, found < 0 ? 0 : (unsigned)found);
 	if (found < 0)
 		return found;
 	d->sent++; /* A read that began before this listing is outdated. */
@@ -475,6 +476,27 @@ static bool dev_has_orphaned_command(void *dev)
 	return false;
 }
 
+static uint64_t dev_find_last_failure_ms(void *dev)
+{
+	struct rf_pr_blockdev node[RF_PR_PATHS_MAX];
+	struct rf_pr_dev *d = dev;
+	char err[RF_PR_ERROR_BYTES];
+	const int found = discover_blockdevs(d, node, err, sizeof(err));
+
+	rf_pr_dev_note_failures(d, node, found < 0 ? 0 : (unsigned)found);
+	return d->failures.last_ms;
+}
+
+static void dev_forget_failures(void *dev)
+{
+	struct rf_pr_dev *d = dev;
+
+	if (!dev_find_last_failure_ms(d))
+		return;
+	d->failures.last_ms = 0;
+	rf_pr_store_failures(d->name, &d->failures);
+}
+
 static bool dev_find_user(void *dev, bool is_joining, char *user, size_t user_bytes)
 {
 	return rf_pr_find_user(((const struct rf_pr_dev *)dev)->name, is_joining, user,
@@ -513,5 +535,7 @@ const struct rf_pr_ops rf_pr_dev_ops = {
 	.set_read_only = dev_set_read_only,
 	.is_read_only = dev_is_read_only,
 	.has_orphaned_command = dev_has_orphaned_command,
+	.find_last_failure_ms = dev_find_last_failure_ms,
+	.forget_failures = dev_forget_failures,
 	.find_user = dev_find_user,
 };

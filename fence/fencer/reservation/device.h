@@ -6,10 +6,12 @@
 #ifndef RF_FENCE_FENCER_RESERVATION_DEVICE_H
 #define RF_FENCE_FENCER_RESERVATION_DEVICE_H
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/sysmacros.h>
 
+#include "failures.h"
 #include "ops.h"
 #include "parse.h"
 
@@ -55,6 +57,8 @@ struct rf_pr_dev_path {
 	uint32_t outages;    /* The guard's count when `condition` was determined. */
 	bool has_own_errors; /* A test write may have raised the count of errors. */
 	bool is_slow;        /* The value of job.was_slow before the current job. */
+	/* The array has answered this many jobs with an error since the last listing. */
+	atomic_uint answered_errors;
 	int fd;
 	bool is_pool;           /* The device belongs to a pool. */
 	bool lacks_full_status; /* The SCSI device does not support READ FULL STATUS. */
@@ -92,6 +96,8 @@ struct rf_pr_dev {
 	dev_t map;                 /* The last known multipath device, or 0. */
 	struct rf_pr_hold_worker *holds; /* NULL until a hold begins or ends. */
 	bool loses_keys;                 /* See rf_pr_dev_loses_keys(). */
+	bool tracks_failures;            /* See rf_pr_dev_track_failures(). */
+	struct rf_pr_failures failures;
 };
 
 static inline uint64_t rf_pr_get_path_id(const struct rf_pr_blockdev *n)

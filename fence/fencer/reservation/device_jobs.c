@@ -100,9 +100,11 @@ static void execute_job(void *arg)
 
 static void run_path_job(void *arg)
 {
-	struct rf_pr_job *j = &((struct rf_pr_dev_path *)arg)->job;
+	struct rf_pr_dev_path *p = arg;
+	struct rf_pr_job *j = &p->job;
 
-	execute_job(arg);
+	execute_job(p);
+	p->answered_errors += j->status != RF_PR_OK && j->status != RF_PR_FAILED;
 	j->was_slow = j->status == RF_PR_OK &&
 		      (uint64_t)rf_boot_ms() - j->started_ms >= PATH_FAILOVER_MS;
 }

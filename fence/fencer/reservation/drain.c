@@ -9,6 +9,7 @@
  * (core_tmr_drain_state_list() in drivers/target/target_core_tmr.c).
  */
 #include <errno.h>
+#include <sys/param.h>
 
 #include "commands.h"
 #include "drain.h"
@@ -42,6 +43,14 @@ bool rf_pr_wait_idle(struct rf_pr *p, struct rf_pr_result *a)
 		p->ops->sleep_ms(p->dev, POLL_MS);
 	}
 	return true;
+}
+
+bool rf_pr_has_recent_failure(const struct rf_pr *p)
+{
+	const uint64_t failed_ms = p->ops->find_last_failure_ms(p->dev);
+
+	return RF_RULE(PR_FAILED, failed_ms && rf_pr_now_ms(p) <= failed_ms + MAX(p->abort_ms,
+										  p->grace_ms));
 }
 
 static bool probe_queues(struct rf_pr *p, struct rf_pr_result *a)

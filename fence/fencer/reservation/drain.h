@@ -8,6 +8,8 @@
 /* Wait briefly until the kernel counts no write on the device. Return true if it counts none.
  */
 bool rf_pr_wait_idle(struct rf_pr *p, struct rf_pr_result *a);
+/* Return true if the array may still execute a write that this host's kernel has given up. */
+[[nodiscard]] bool rf_pr_has_recent_failure(const struct rf_pr *p);
 /*
  * Make the LUN read-only, and return true if no earlier write of this host is queued or in
  * flight. The LUN of a pool must also be unused. See rf_pr_find_user() for `is_joining`.

@@ -18,6 +18,7 @@
 #include "fence/fencer/params.h"
 #include "daemon/lib/sys/uevents.h"
 #include "admission.h"
+#include "failures.h"
 #include "gate.h"
 #include "inspection.h"
 #include "keys.h"
@@ -157,6 +158,7 @@ static int init_reservation(struct reservation *r, char *const *params, char *er
 		if (r->pr.is_pool)
 			rf_pr_dev_use_for_pool(r->pr.dev);
 		rf_pr_dev_set_drain(r->pr.dev, r->drain);
+		rf_pr_dev_track_failures(r->pr.dev);
 		subscribe_to_uevents(r);
 		return 0;
 	}

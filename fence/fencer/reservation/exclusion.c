@@ -16,6 +16,7 @@
 #include <sys/param.h>
 
 #include "admission.h"
+#include "drain.h"
 #include "exclusion.h"
 #include "keys.h"
 #include "ringfence/rule.h"
@@ -125,6 +126,13 @@ void rf_pr_observe_keys(struct rf_pr *p, struct rf_pr_exclusion *e)
 	}
 }
 
+/* Return true if the holder's host has led the last opened epoch, and has drained. */
+static bool is_released_by_holder(const struct rf_pr *p, const struct rf_pr_exclusion *e)
+{
+	return e->evidence & RF_FENCE_DRAINED &&
+	       rf_pr_key_epoch(p->holder) == RF_FENCE_OPENED_EPOCH(e->evidence);
+}
+
 /*
  * Linux's SCSI target hangs if a host is preempted while its own abort is running. That command
  * holds a reference to the registration, and __core_scsi3_free_registration() spins on it with
@@ -137,7 +145,7 @@ bool rf_pr_awaits_other_abort(struct rf_pr *p, const struct rf_pr_exclusion *e,
 	bool is_linux = array->target.aborts_by_holder || !rf_array_evicts_by_abort(array);
 
 	if (RF_RULE(PR_PENDING, is_linux && p->holder && is_older_key(p, e, p->holder) &&
-					!(e->evidence & RF_FENCE_DRAINED) &&
+					!is_released_by_holder(p, e) &&
 					!is_holder_opened(p, e) && !has_holder_aged(p))) {
 		rf_pr_wait_for(a,
 			       "Waiting up to %u ms, because the PREEMPT AND ABORT of an "
@@ -197,7 +205,7 @@ static enum rf_pr_verb choose_preempt(const struct rf_pr *p, const struct rf_pr_
 {
 	const struct rf_array *array = rf_pr_get_array(p);
 
-	return e->lacks_abort || e->evidence & RF_FENCE_DRAINED ||
+	return e->lacks_abort || (e->evidence & RF_FENCE_DRAINED && !RF_RULE(PR_ABORT, true)) ||
 			       RF_RULE(PR_RESET, p->is_pool && !rf_array_evicts_by_abort(array))
 		       ? RF_PR_PREEMPT
 		       : RF_PR_PREEMPT_ABORT;
@@ -299,6 +307,16 @@ static enum rf_pr_progress send_exclusion_command(struct rf_pr *p, struct rf_pr_
 }
 
 /*
+ * Return true if the array may still execute a failed write of this host's older key. No abort
+ * finds that write, because its path has received the new key in place of the old one.
+ */
+static bool has_failed_own_write(const struct rf_pr *p, const struct rf_pr_exclusion *e)
+{
+	return e->only_writer && rf_pr_key_node(e->only_writer) == p->node &&
+	       rf_pr_has_recent_failure(p);
+}
+
+/*
  * Return how long older writes can remain after the last older key has gone, and store the
  * reason in `why`. Set `is_limit` if there is no evidence, so that a reset may replace the
  * wait.
@@ -307,7 +325,9 @@ static uint32_t get_wait_ms(const struct rf_pr *p, const struct rf_pr_exclusion 
 			    const char **why, bool *is_limit)
 {
 	const struct rf_array *array = rf_pr_get_array(p);
-	const bool is_drained = e->evidence & RF_FENCE_DRAINED || e->is_self;
+	const bool has_own_write = has_failed_own_write(p, e);
+	const bool is_drained =
+		e->evidence & RF_FENCE_DRAINED || (e->is_self && !has_own_write);
 
 	*is_limit = false;
 	if (e->is_reset || (is_drained && !e->was_free))
@@ -316,7 +336,7 @@ static uint32_t get_wait_ms(const struct rf_pr *p, const struct rf_pr_exclusion 
 		*why = "the device was not reserved";
 		return p->grace_ms;
 	}
-	if (e->is_aborted && !e->was_free) {
+	if (e->is_aborted && !e->was_free && !has_own_write) {
 		if (!RF_RULE(PR_TRUST, !rf_array_trusts_abort(array)))
 			return 0;
 		*why = "an abort on this array may miss writes";
@@ -324,7 +344,8 @@ static uint32_t get_wait_ms(const struct rf_pr *p, const struct rf_pr_exclusion 
 			return p->grace_ms;
 	}
 	*is_limit = true;
-	*why = "no abort has proved that they have ended";
+	*why = has_own_write ? "a path of this host has failed recently"
+			     : "no abort has proved that they have ended";
 	return MAX(p->abort_ms, p->grace_ms);
 }
 

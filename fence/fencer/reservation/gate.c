@@ -233,10 +233,13 @@ static void evict_older_epochs(struct gated_array *g, const struct rf_fence_requ
 static void revoke_epoch(struct gated_array *g, const struct rf_fence_request *request,
 			 struct rf_fence_reply *reply)
 {
-	const struct rf_fence_reply gate = ask_gate(g, request);
+	struct rf_fence_reply gate = ask_gate(g, request);
 
 	g->open_epoch = 0;
 	rf_driver_array.serve(g->array, request, reply);
+	/* The drain of the gate does not cover a write that has failed below it. */
+	if (gate.result == RF_FENCE_OK)
+		gate.error = reply->error;
 	if (gate.result != RF_FENCE_OK || (has_deadline(g) && reply->result != RF_FENCE_STALE))
 		copy_result(reply, &gate);
 }

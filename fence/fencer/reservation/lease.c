@@ -257,6 +257,10 @@ void rf_pr_revoke(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 		rf_pr_set_result(
 			a, RF_FENCE_OK, 0,
 			"A reservation of this node stays until the next leader preempts it");
+	if (a->result == RF_FENCE_OK && rf_pr_has_recent_failure(p))
+		rf_pr_set_result(
+			a, RF_FENCE_OK, ETIME,
+			"A path has failed recently, so a write may remain in the array");
 }
 
 /*

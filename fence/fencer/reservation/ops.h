@@ -86,6 +86,11 @@ struct rf_pr_ops {
 	/* Return true if another process of this host waits for a PREEMPT AND ABORT or a
 	 * REGISTER. */
 	bool (*has_orphaned_command)(void *dev);
+	/* Read the kernel's counters, and return the time of the last failure (failures.h) or
+	 * 0. */
+	uint64_t (*find_last_failure_ms)(void *dev);
+	/* Forget the failures so far, because all earlier writes have ended. */
+	void (*forget_failures)(void *dev);
 	/* See rf_pr_find_user(). Only pools need this operation. */
 	bool (*find_user)(void *dev, bool is_joining, char *user, size_t user_bytes);
 };

@@ -18,6 +18,7 @@
 #define TEXT_BYTES 512u
 
 struct path_search {
+	const char *sysfs;
 	dev_t map;
 	struct rf_pr_blockdev *node;
 	int count;
@@ -68,15 +69,32 @@ static int collect_dm_paths(struct path_search *f, const struct rf_block *map)
 /*
  * Return the number of commands that have completed with an error (scsi_complete() in
  * drivers/scsi/scsi_lib.c). It includes rejected writes and the unit attention of a new
- * session.
+ * session. A command that times out bypasses that function, and only recent kernels count it
+ * (scsi_timeout() in drivers/scsi/scsi_error.c).
  */
 static uint32_t read_error_count(const struct rf_block *disk)
 {
 	char text[32];
+	uint32_t count;
 
-	return rf_block_read(disk, "device/ioerr_cnt", text, sizeof(text))
-		       ? (uint32_t)strtoul(text, NULL, 16)
-		       : RF_PR_ERRORS_UNKNOWN;
+	if (!rf_block_read(disk, "device/ioerr_cnt", text, sizeof(text)))
+		return RF_PR_ERRORS_UNKNOWN;
+	count = (uint32_t)strtoul(text, NULL, 16);
+	if (rf_block_read(disk, "device/iotmo_cnt", text, sizeof(text)))
+		count += (uint32_t)strtoul(text, NULL, 16);
+	return count;
+}
+
+static uint32_t count_nvme_paths(const char *sysfs, const struct rf_block *disk)
+{
+	struct rf_block_iter paths;
+	uint32_t count = 0;
+
+	rf_block_iter_begin_nvme_paths(&paths, sysfs, disk);
+	while (rf_block_iter_next(&paths))
+		count += rf_block_read_path_state(&paths.block) == RF_BLOCK_PATH_WORKING;
+	rf_block_iter_end(&paths);
+	return count;
 }
 
 static int add_leaf_path(struct path_search *f, const struct rf_block *disk)
@@ -115,6 +133,7 @@ static int add_leaf_path(struct path_search *f, const struct rf_block *disk)
 	/* An NVMe registration belongs to the host, so no error can mean that a path lost it.
 	 */
 	node->errors = node->is_nvme ? 0 : read_error_count(disk);
+	node->nvme_paths = count_nvme_paths(f->sysfs, disk);
 	node->is_passive = rf_block_matches(disk, "device/access_state", "standby") ||
 			   rf_block_matches(disk, "device/access_state", "unavailable");
 	f->count++;
@@ -136,7 +155,8 @@ int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
 			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], char *err,
 			 size_t err_bytes)
 {
-	struct path_search f = {.node = node, .err = err, .err_bytes = err_bytes};
+	struct path_search f = {
+		.sysfs = sysfs, .node = node, .err = err, .err_bytes = err_bytes};
 	struct rf_block block;
 	int r;
 
@@ -160,8 +180,11 @@ int rf_pr_find_same_wwid(const char *sysfs, const char *wwid,
 			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], int count)
 {
 	char err[TEXT_BYTES], other[TEXT_BYTES];
-	struct path_search f = {
-		.node = node, .count = count, .err = err, .err_bytes = sizeof(err)};
+	struct path_search f = {.sysfs = sysfs,
+				.node = node,
+				.count = count,
+				.err = err,
+				.err_bytes = sizeof(err)};
 	struct rf_block_iter disks;
 
 	rf_block_iter_begin_disks(&disks, sysfs, "sd");

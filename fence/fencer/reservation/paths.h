@@ -24,7 +24,8 @@ struct rf_pr_blockdev {
 	dev_t map;       /* The multipath device to which the path belongs, or 0. */
 	/* The number of failed commands, or RF_PR_ERRORS_UNKNOWN. It is 0 with NVMe. */
 	uint32_t errors;
-	bool is_passive; /* The target port is in an ALUA state that accepts no data. */
+	uint32_t nvme_paths; /* The number of working paths below an NVMe namespace. */
+	bool is_passive;     /* The target port is in an ALUA state that accepts no data. */
 };
 
 /*

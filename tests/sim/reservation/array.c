@@ -59,11 +59,28 @@ void array_execute(unsigned nexus, const struct pr_command *o, struct pr_respons
 static void on_write_end(void *who, uint64_t index)
 {
 	const struct accepted_write w = accepted[index];
+	const bool is_abandoned = lun.write[index].is_abandoned;
 
 	(void)who;
 	if (target_end_write(&lun, now, (unsigned)index))
 		oracle_landed(&w.write, w.at);
-	complete_write(&w.write);
+	if (!is_abandoned)
+		complete_write(&w.write);
+}
+
+void abandon_writes(struct path *p)
+{
+	for (unsigned i = 0; i < WRITES_MAX; i++) {
+		struct target_write *w = &lun.write[i];
+
+		if (!w->used || w->is_abandoned || w->nexus != p->nexus)
+			continue;
+		trace("host %u.%u: gives up a write that the array has accepted",
+		      p->host->number + 1, p->nexus);
+		w->is_abandoned = true;
+		complete_write(&accepted[i].write);
+		retry_write(&accepted[i].write);
+	}
 }
 
 static uint8_t start_write(struct path *p, const struct write *w, uint64_t us, bool stalls)

@@ -14,7 +14,7 @@ $(eval $(call rf_program,rf-sim-reservation,\
 	$(call rf_sources,tests/sim/reservation tests/sim/reservation/array) \
 	$(addprefix fence/fencer/,driver.c multi_device.c params.c) daemon/lib/cache/page_cache.c \
 	$(addprefix fence/fencer/reservation/,admission.c commands.c device.c device_jobs.c drain.c driver.c \
-		exclusion.c gate.c hold.c hold_worker.c keys.c lease.c nvme.c parse.c queue_probe.c readmission.c registration.c \
+		exclusion.c failures.c gate.c hold.c hold_worker.c keys.c lease.c nvme.c parse.c queue_probe.c readmission.c registration.c \
 		scsi.c write_commands.c) \
 	daemon/lib/format/fence_caps.c $(call rf_sources,daemon/lib/array) \
 	$(addprefix daemon/lib/sys/,block.c sysfs.c)))

@@ -244,7 +244,8 @@ static void record_drain(const struct campaign *c)
 	    (c->host->opened_epoch != c->epoch && l->drained + 1 != c->epoch))
 		return;
 	l->drained = c->epoch;
-	oracle_exclude(c->lease, c->epoch + 1);
+	if (!c->host->misses_failure)
+		oracle_exclude(c->lease, c->epoch + 1);
 }
 
 static void on_retry_timer(void *campaign, uint64_t turn)
@@ -266,8 +267,9 @@ static void handle_failed_eviction(struct campaign *c, int error)
 		schedule_event(2 * MS + (now - c->claimed_at) / 4, on_retry_timer, c, c->turn);
 }
 
-static void handle_success(struct campaign *c, uint32_t verb)
+static void handle_success(struct campaign *c, const struct rf_fence_reply *r)
 {
+	const uint32_t verb = r->verb;
 	struct host *h = c->host;
 
 	if (verb == RF_FENCE_EVICT) {
@@ -285,7 +287,8 @@ static void handle_success(struct campaign *c, uint32_t verb)
 		}
 		writers_wake(h);
 	} else if (verb == RF_FENCE_REVOKE) {
-		record_drain(c);
+		if (r->result == RF_FENCE_OK && !r->error)
+			record_drain(c);
 		h->shows_open = false;
 		set_idle(c);
 	}
@@ -307,7 +310,7 @@ void daemon_handle_reply(struct host *h, const struct rf_fence_reply *r)
 	c->request = 0;
 	if (r->result == RF_FENCE_OK ||
 	    (r->result == RF_FENCE_STALE && r->verb == RF_FENCE_REVOKE))
-		handle_success(c, r->verb);
+		handle_success(c, r);
 	else if (r->result == RF_FENCE_STALE)
 		on_superseded(c, c->turn);
 	else if (r->verb == RF_FENCE_EVICT)

@@ -145,6 +145,11 @@ static void cut_path(struct path *p)
 	if (p->cut)
 		return;
 	path_cut(p);
+	/* NVMe counts no errors, and reconnects more slowly than these paths return. */
+	if (!mix.array.nvme && one_in(2)) {
+		abandon_writes(p);
+		p->errors++;
+	}
 	schedule_event(draw_time(10 * MS, 3 * SECOND), path_restore, p, one_in(3));
 }
 

@@ -70,6 +70,7 @@ void power_off(void *host, uint64_t us)
 	h->user_epoch = h->gate_epoch = h->stalled_until = 0;
 	h->frozen_until = h->paused_until = 0;
 	h->queued = h->in_flight = 0;
+	h->failures = (struct rf_pr_failures){0};
 	h->is_read_only = h->fails_without_path = false;
 	h->boots_after = now + (mix.command_fault_ppm ? 7 * SECOND : 0) + mix.grace_ms * MS;
 	if (us != NEVER)

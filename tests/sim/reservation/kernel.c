@@ -134,6 +134,19 @@ bool rf_pr_is_hold_marked(const struct rf_pr_blockdev *disk)
 	return p->is_withdrawn && rf_pr_has_orphaned_mark(disk);
 }
 
+int rf_pr_load_failures(const char *device, struct rf_pr_failures *f)
+{
+	(void)device;
+	*f = running->host->failures;
+	return 0;
+}
+
+void rf_pr_store_failures(const char *device, const struct rf_pr_failures *f)
+{
+	(void)device;
+	running->host->failures = *f;
+}
+
 int rf_uevents_open(void)
 {
 	return new_file(NULL);

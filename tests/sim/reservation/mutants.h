@@ -10,9 +10,11 @@
 
 /* clang-format off */
 #define RF_MUTANTS(x) \
+	x(PR_ABORT) \
 	x(PR_CLOSED) \
 	x(PR_CONFIRM) \
 	x(PR_DRAIN) \
+	x(PR_FAILED) \
 	x(PR_FIRST) \
 	x(PR_FOLLOWS) \
 	x(PR_GROUP) \

@@ -103,6 +103,7 @@ static void remove_key_of_leaver(void)
 {
 	const uint64_t resets = counters.resets;
 
+	run_for((mix.abort_ms + mix.check_ms) * MS); /* No failure is recent after this time. */
 	leave(victim);
 	supersede(survivor, victim);
 	await(is_evicted, victim, get_fast_limit(), "lose its key without a wait");

@@ -128,6 +128,45 @@ static void take_over_after_timeout(void)
 		report_violation("host %u has sent no abort", h->number + 1);
 }
 
+/*
+ * The leader gives up a stalled write, and releases the volume to a follower or to itself. If
+ * it misses that failure, as release 0.5.0 does, the follower's abort must end the write.
+ */
+static void move_after_failed_write(void)
+{
+	struct host *old = leader, *h = one_in(2) ? pick_follower() : old;
+	const bool is_missed = h != old && is_abort_trusted() && one_in(2);
+
+	if (mix.array.nvme && !is_missed)
+		return;
+	/* An abort that misses writes is covered only by the grace period. */
+	stall_write(old->path, (mix.array.aborts_locally ? mix.grace_ms : mix.abort_ms) * MS);
+	abandon_writes(old->path);
+	old->path->errors += !is_missed;
+	/* The oracle must not take the missed failure's drain as the end of the epoch. */
+	old->misses_failure = is_missed;
+	end_lease(old);
+	if (!is_missed && one_in(2))
+		fencer_restart(old, 0);
+	await(is_follower, old, get_recovery_limit(), "release the volume");
+	old->misses_failure = false;
+	take_over(h, get_recovery_limit());
+	run_for(mix.abort_ms * MS);
+}
+
+/* A drain without a failure omits every wait, whatever the array's abort can do. */
+static void move_without_wait(void)
+{
+	struct host *h = pick_follower();
+
+	if (mix.gate != GATE_DEADLINE)
+		return;
+	run_for(mix.abort_ms * MS + 2 * mix.check_ms * MS);
+	end_lease(leader);
+	await(is_follower, leader, get_recovery_limit(), "release the volume");
+	take_over(h, get_fast_limit());
+}
+
 /* The array still lists the former sessions of a leader that has rebooted. */
 static void take_over_after_reboot(void)
 {
@@ -171,6 +210,8 @@ void check_volume(void)
 						  check_leaders_paths,
 						  take_over_without_path,
 						  take_over_after_timeout,
+						  move_after_failed_write,
+						  move_without_wait,
 						  take_over_after_reboot,
 						  take_over_from_queueing_leader,
 						  lose_keys_during_restart};

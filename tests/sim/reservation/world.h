@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "array/passthrough.h"
+#include "fence/fencer/reservation/failures.h"
 #include "ringfence/fence.h"
 #include "tests/sim/core/random.h"
 
@@ -212,6 +213,8 @@ void discard_queued_writes(struct host *h);
 bool fail_writes_without_path(struct host *h);
 /* Ends a write that the array has accepted. */
 void complete_write(const struct write *w);
+/* Queues a write again whose path has failed. */
+void retry_write(const struct write *w);
 
 /* array.c connects the model of array/target.h to virtual time and to the oracle. */
 
@@ -224,6 +227,8 @@ void array_execute(unsigned nexus, const struct pr_command *o, struct pr_respons
 /* Returns the SCSI status. An accepted write lands after `lands_in`, unless it stalls. */
 uint8_t array_write(struct path *p, const struct write *w, uint64_t lands_in);
 void array_restart(void);
+/* Lets a host give up and repeat the writes of a path, which the array continues to execute. */
+void abandon_writes(struct path *p);
 /* Sends a write of its host's current epoch through a path, and stalls it for `us`
  * microseconds. */
 void stall_write(struct path *p, uint64_t us);
@@ -313,6 +318,7 @@ struct host {
 	/* The following fields model the fencer. */
 	void *state; /* This is the driver's private state. */
 	bool waits, is_stopping;
+	struct rf_pr_failures failures; /* This is the record in /run. */
 	uint64_t paused_until, timer_at;
 	unsigned dies_in; /* The fencer is killed after this many boundaries, unless it is 0. */
 	bool has_new_disk;
@@ -324,6 +330,7 @@ struct host {
 	struct campaign campaign[HOSTS_MAX]; /* This array is indexed by the lease. */
 	bool shows_open;                     /* The slot shows the gate or the lease as open. */
 	uint64_t opened_epoch;     /* The host has last opened this epoch of its own lease. */
+	bool misses_failure;       /* The host will report a drain although a write remains. */
 	bool stays_out;            /* The host does not join the pool. */
 	uint64_t unreadable_until; /* The quorum disks fail until this time. */
 };

@@ -39,6 +39,14 @@ void complete_write(const struct write *w)
 	w->host->in_flight -= w->host->boots == w->boots;
 }
 
+void retry_write(const struct write *w)
+{
+	if (w->host->boots != w->boots)
+		return;
+	w->host->queue[w->host->queued++] = *w;
+	writers_wake(w->host);
+}
+
 void discard_queued_writes(struct host *h)
 {
 	h->queued = 0;
@@ -67,8 +75,7 @@ static void on_write_arrival(void *who, uint64_t arg)
 		trace("host %u.%u: a write fails with a conflict", h->number + 1, p->nexus);
 		h->io_errors++;
 	} else if (now >= array_down_until) {
-		h->queue[h->queued++] = t.write;
-		writers_wake(h);
+		retry_write(&t.write);
 	}
 }
 

@@ -179,7 +179,7 @@ static uint64_t abort_writes(struct target *t, uint64_t now, unsigned sender,
 		if (!w->used || w->gone_at <= now ||
 		    (key && key != (t->traits.is_lio ? w->tag : t->nexus[w->nexus].key)))
 			continue;
-		if (key && t->traits.is_lio && w->nexus == sender)
+		if (key && t->traits.is_lio && w->nexus == sender && !w->is_abandoned)
 			t->misuse = MISUSE_OWN_WRITE;
 		if (w->stalls && w->lands_at >= ends_at)
 			ends_at = w->lands_at + 1;

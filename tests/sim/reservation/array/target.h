@@ -76,6 +76,7 @@ struct target_nexus {
 
 struct target_write {
 	bool used, stalls;
+	bool is_abandoned; /* The session of the write has ended, so it blocks no later one. */
 	unsigned nexus;
 	uint64_t tag; /* This was the holder's key when the write arrived. */
 	uint64_t lands_at;
