@@ -291,13 +291,17 @@ static bool has_withdrawn_path(const struct rf_pr *p)
 static void monitor_without_epoch(struct rf_pr *p)
 {
 	const bool is_admitting = p->exclusion[p->node - 1].epoch > p->ended_epoch;
+	struct rf_pr_result a;
 
 	if (rf_pr_get_array(p)->is_nvme)
 		remove_own_late_key(p);
 	if (rf_pr_is_fenced(p))
 		rf_pr_forget_changes(p);
-	if (rf_pr_is_fenced(p) && !p->is_closed && has_withdrawn_path(p))
-		rf_pr_close_host(p, false, &(struct rf_pr_result){0});
+	/* The close would wait in vain if a new disk had replaced the path since the listing.
+	 */
+	if (rf_pr_is_fenced(p) && !p->is_closed && has_withdrawn_path(p) &&
+	    rf_pr_refresh_paths(p, &a) && has_withdrawn_path(p))
+		rf_pr_close_host(p, false, &a);
 	if (!p->is_closed)
 		rf_pr_begin_holds(p);
 	rf_pr_open_paths(p);
