@@ -194,6 +194,14 @@ static int spawn_and_wait(char *const argv[])
 	return rf_exit_code(status);
 }
 
+static int run_health_command(const char *text)
+{
+	if (rf_pass_script(text))
+		return spawn_and_wait(RF_SCRIPT_ARGV);
+	fprintf(stderr, "Failed to pass the command to the shell: %s.\n", rf_error_text(errno));
+	return EXIT_CANNOT_RUN;
+}
+
 static int run_script(const char *path, const struct rf_hooks_call *c)
 {
 	char why[RF_PROGRAM_TEXT_BYTES], epoch[24];
@@ -279,7 +287,6 @@ static void kill_own_group(int sig)
 void rf_hooks_event_main(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c,
 			 bool is_state_unreadable)
 {
-	char *health[] = {"/bin/sh", "-c", (char *)setup->config.health_command, NULL};
 	struct rf_script_list list = {0};
 
 	/* If the parent process is killed, kill the scripts too. */
@@ -295,9 +302,8 @@ void rf_hooks_event_main(const struct rf_hooks_setup *setup, const struct rf_hoo
 	/* Changing the user ID clears the parent-death signal. */
 	prctl(PR_SET_PDEATHSIG, SIGHUP);
 	if (!c)
-		_exit(spawn_and_wait(health));
+		_exit(run_health_command(setup->config.health_command));
 	if (c->is_health_check)
-		_exit(spawn_and_wait((char *[]){"/bin/sh", "-c",
-						(char *)setup->config.leader_command, NULL}));
+		_exit(run_health_command(setup->config.leader_command));
 	_exit(run_scripts(&list, c));
 }

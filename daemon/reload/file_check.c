@@ -226,11 +226,27 @@ static bool choose_copy(struct rf_config *config, const char *copy)
 	return !replaced && *file_check.cause;
 }
 
+/* The checksum covers the modes, so the files are restricted before they are read. */
+static bool restrict_and_read(struct rf_config_text *files)
+{
+	static bool has_warned;
+	char path[RF_CONFIG_PATH_BYTES];
+	const int rc = rf_config_restrict_files(path);
+
+	if (rc && !has_warned)
+		rf_log(RF_LOG_WARNING,
+		       "%s: Failed to restrict the file to root: %s. Every user can read its "
+		       "commands. Run `chmod 600` on it.",
+		       path, rf_error_text(-rc));
+	has_warned = rc;
+	return rf_config_read_text(files);
+}
+
 bool rf_file_check_begin(struct rf_config *config)
 {
 	char *copy = rf_config_read_copy();
 
-	file_check.is_enabled = rf_config_read_text(&file_check.files);
+	file_check.is_enabled = restrict_and_read(&file_check.files);
 	file_check.checked = file_check.files.checksum;
 	file_check.uses_copy = file_check.is_enabled && *file_check.files.text && copy &&
 			       strcmp(copy, file_check.files.text) &&
@@ -287,7 +303,7 @@ void rf_file_check_begin_reload(void)
 	free(file_check.files.text);
 	file_check.files.text = NULL;
 	if (file_check.is_enabled)
-		rf_config_read_text(&file_check.files);
+		restrict_and_read(&file_check.files);
 }
 
 void rf_file_check_end_reload(void)
@@ -321,7 +337,7 @@ void rf_file_check_poll(char fault[RF_CTL_TROUBLE_BYTES])
 	struct rf_config_text files;
 	int length;
 
-	if (file_check.is_enabled && rf_config_read_text(&files)) {
+	if (file_check.is_enabled && restrict_and_read(&files)) {
 		if (files.checksum != file_check.checked ||
 		    (*file_check.cause && rf_boot_ns() - file_check.checked_ns >= RECHECK_NS))
 			recheck_config_files(&files);

@@ -479,10 +479,15 @@ static void finish_reload(struct rf_reload *r, const struct reloaded_config *f, 
 
 static void report_reload_change(struct rf_reload *r, const struct rf_ctl_change *c)
 {
+	/* A command may contain a password, and the log has other readers than root. */
+	const bool is_secret = !strcmp(c->key, "[health] command") ||
+			       !strcmp(c->key, "[health] leader-command");
+
 	r->applied += c->applied;
 	r->needs_restart += !c->applied;
 	rf_log(c->applied ? RF_LOG_INFO : RF_LOG_WARNING, "reload: %s = %s, was %s%s", c->key,
-	       c->to, c->from, c->applied ? "" : ". Restart ringfenced to apply this change.");
+	       is_secret ? "(hidden)" : c->to, is_secret ? "(hidden)" : c->from,
+	       c->applied ? "" : ". Restart ringfenced to apply this change.");
 	rf_control_send_reload_row(r->daemon->control, c);
 }
 

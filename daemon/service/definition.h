@@ -17,6 +17,8 @@
 #define RF_SERVICES_DIR "/etc/ringfence/services"
 /* Holds the last valid version of each file in RF_SERVICES_DIR. */
 #define RF_SERVICES_VALID_DIR "/var/lib/ringfence/services"
+/* Holds copies of the units of release 0.4.0 that were edited by hand. */
+#define RF_SERVICES_EDITED_DIR "/var/lib/ringfence/edited"
 /* The units of the service NAME can start only while NAME/ready exists in this directory. */
 #define RF_SERVICES_RUN_DIR "/run/ringfence-services"
 
@@ -171,10 +173,13 @@ struct rf_service_list {
 	struct rf_service_entry *entry; /* Is sorted by name. */
 };
 
-/* Makes rf_service_load_all() store each valid file as the last valid version. */
+/*
+ * Makes rf_service_load_all() store each valid file as the last valid version, and restrict the
+ * files that every user can read.
+ */
 #define RF_SERVICE_REMEMBER 1u
 
-/* Loads all services of this host. Fails only if a directory cannot be read. */
+/* Loads all services of this host. Fails if a directory is unreadable, or root is needed. */
 int rf_service_load_all(struct rf_service_list *list, unsigned flags,
 			char error[RF_SERVICE_ERROR_BYTES]);
 void rf_service_list_free(struct rf_service_list *list);

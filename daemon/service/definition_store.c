@@ -2,10 +2,10 @@
 /* Loads and stores the files of the services, and keeps the last valid version of each. */
 #include <dirent.h>
 #include <errno.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "daemon/lib/sys/errmsg.h"
@@ -58,19 +58,15 @@ static int load_file(struct rf_service *s, const char *directory, const char *na
 	return rc;
 }
 
-/* The copy is not readable by more users than the file, which may contain a password. */
 static int remember(const struct rf_service *s, char *error)
 {
 	const char *copy = path_of(RF_SERVICES_VALID_DIR, s->name),
 		   *file = path_of(RF_SERVICES_DIR, s->name);
 	char *text = rf_service_format(s);
-	int rc = rf_text_file_write_like(copy, text, file, error);
-	struct stat st;
+	int rc = rf_text_file_write_private(copy, text, error);
 
 	free(text);
-	if (!stat(file, &st))
-		chmod(copy, st.st_mode & 0644);
-	else if (errno == ENOENT && rc > 0)
+	if (rc > 0 && access(file, F_OK) && errno == ENOENT)
 		unlink(copy); /* rf_service_delete() has run since the file was read. */
 	return rc < 0 ? rc : 0;
 }
@@ -182,14 +178,54 @@ static void load_entries(struct rf_service_list *list)
 	}
 }
 
+/* An editor creates a file and its backups with the umask of the user. */
+static void restrict_files(void)
+{
+	char pattern[PATH_MAX];
+	glob_t files = {};
+
+	glob(rf_service_path(pattern,
+			     "{" RF_SERVICES_DIR "," RF_SERVICES_VALID_DIR "}/*" SUFFIX "*"),
+	     GLOB_BRACE | GLOB_PERIOD, nullptr, &files);
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		const int rc = rf_restrict_readers(files.gl_pathv[i]);
+
+		if (rc && rc != -ENOENT)
+			fprintf(stderr,
+				"%s: Failed to restrict the file to root: %s. Every user can "
+				"read its commands. Run `chmod 600` on it.\n",
+				files.gl_pathv[i], rf_error_text(-rc));
+	}
+	globfree(&files);
+	rf_restrict_readers(rf_service_path(pattern, RF_SERVICES_EDITED_DIR));
+}
+
+/* Without this test, all services would seem invalid to a user other than root. */
+static int check_access(const struct rf_service_list *list, char *error)
+{
+	for (unsigned i = 0; geteuid() && i < list->count; i++) {
+		const char *path = path_of(RF_SERVICES_DIR, list->entry[i].service.name);
+
+		if (access(path, R_OK) && errno == EACCES)
+			return rf_errmsg(error, RF_SERVICE_ERROR_BYTES, -EACCES,
+					 "%.400s: Failed to read the file: %s. Run this "
+					 "command as root.",
+					 path, rf_error_text(EACCES));
+	}
+	return 0;
+}
+
 int rf_service_load_all(struct rf_service_list *list, unsigned flags,
 			char error[RF_SERVICE_ERROR_BYTES])
 {
 	int rc;
 
 	*list = (struct rf_service_list){0};
+	if (flags & RF_SERVICE_REMEMBER)
+		restrict_files();
 	rc = add_names(list, RF_SERVICES_DIR, error)
 		     ?: add_names(list, RF_SERVICES_VALID_DIR, error);
+	rc = rc ?: check_access(list, error);
 	if (rc || !list->count) {
 		rf_service_list_free(list);
 		return rc;
@@ -264,7 +300,7 @@ int rf_service_store(const char *name, const char *text, char error[RF_SERVICE_E
 	const char *path = path_of(RF_SERVICES_DIR, name);
 	struct rf_service s;
 	int rc = rf_service_check(&s, name, text, path, error)
-			 ?: rf_text_file_write(path, text, error);
+			 ?: rf_text_file_write_private(path, text, error);
 
 	return rc < 0 ? rc : remember(&s, error);
 }

@@ -6,6 +6,7 @@
 
 #include "daemon/lib/sys/directory.h"
 #include "daemon/lib/sys/errmsg.h"
+#include "daemon/lib/sys/file_permissions.h"
 #include "text_file.h"
 #include "ringfence/error.h"
 
@@ -76,12 +77,11 @@ static int create_parents(const char *path, char *error)
 }
 
 /* Both systemd and ringfence ignore the temporary name, because of its suffix. */
-int rf_text_file_write_like(const char *path, const char *text, const char *model, char *error)
+static int write_text_file(const char *path, const char *text, mode_t mode, char *error)
 {
 	char temporary[PATH_MAX], *old;
 	const ssize_t old_bytes = rf_text_file_read(path, &old, error);
 	const bool is_same = old && (size_t)old_bytes == strlen(text) && !strcmp(old, text);
-	struct stat st;
 	int fd, rc;
 
 	free(old);
@@ -92,10 +92,8 @@ int rf_text_file_write_like(const char *path, const char *text, const char *mode
 	fd = mkostemps(temporary, 1, O_CLOEXEC);
 	if (fd < 0)
 		return fail_errno("write the file", path);
-	/* An administrator may have restricted a file that contains a password. */
-	if (fchmod(fd, stat(model, &st) ? 0644 : st.st_mode & 0644) ||
-	    dprintf(fd, "%s", text) < 0 || fsync(fd) || rename(temporary, path) ||
-	    rf_sync_parent_directory(path)) {
+	if (fchmod(fd, mode) || dprintf(fd, "%s", text) < 0 || fsync(fd) ||
+	    rename(temporary, path) || rf_sync_parent_directory(path)) {
 		rc = fail_errno("write the file", path);
 		unlink(temporary);
 	}
@@ -105,7 +103,14 @@ int rf_text_file_write_like(const char *path, const char *text, const char *mode
 
 int rf_text_file_write(const char *path, const char *text, char *error)
 {
-	return rf_text_file_write_like(path, text, path, error);
+	return write_text_file(path, text, 0644, error);
+}
+
+int rf_text_file_write_private(const char *path, const char *text, char *error)
+{
+	const int rc = write_text_file(path, text, 0600, error);
+
+	return !rc && rf_restrict_readers(path) ? fail_errno("restrict the file", path) : rc;
 }
 
 int rf_text_file_remove(const char *path, char *error)

@@ -21,8 +21,8 @@ ssize_t rf_text_file_read(const char *path, char **text, char *error);
  * file has this text already.
  */
 int rf_text_file_write(const char *path, const char *text, char *error);
-/* Also makes the new file readable only by the users who can read `model`, if that exists. */
-int rf_text_file_write_like(const char *path, const char *text, const char *model, char *error);
+/* Works likewise with mode 0600, for a file that can hold a command with a password. */
+int rf_text_file_write_private(const char *path, const char *text, char *error);
 /* Removes a file durably. Returns 1, or 0 if it does not exist. */
 int rf_text_file_remove(const char *path, char *error);
 

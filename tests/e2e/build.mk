@@ -70,6 +70,7 @@ E2E_TESTS := \
 	tests/e2e/carrier-loss-peers.sh \
 	tests/e2e/health-gateway.sh \
 	tests/e2e/health-failover.sh \
+	tests/e2e/health-secrets.sh \
 	tests/e2e/service-states.sh \
 	tests/e2e/service-findings.sh \
 	tests/e2e/remedies.sh \

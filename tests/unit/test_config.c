@@ -361,7 +361,7 @@ static const struct {
 	{"[cluster]\nname=x\nnode-id=1\n",
 	 "c: No volume is configured. Add a [volume NAME] section or a [pool NAME] section."},
 	{GOOD "[health]\ncommand = test -e /a ; test -e /b\n",
-	 "c:8: command: The text after the semicolon in \"test -e /a ;\" is a comment and does "
+	 "c:8: command: The text after the semicolon is a comment and does "
 	 "not run. Put all commands in one pair of quotes, or begin the comment with #."},
 	{"[cluster] name = x\n",
 	 "c:1: The setting after the section header is not used. Move it "

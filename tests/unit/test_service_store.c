@@ -111,18 +111,32 @@ static void new_file_cannot_take_an_address(void **state)
 	assert_string_equal(load("a")->problem, "");
 }
 
-static void private_file_stays_private(void **state)
+static mode_t get_mode(const char *file)
 {
 	struct stat st;
 
+	assert_int_equal(stat(rf_service_path(path, "%s", file), &st), 0);
+	return st.st_mode & 0777;
+}
+
+static void files_are_private(void **state)
+{
+	static const char *const files[] = {FILE_PATH, RF_SERVICES_VALID_DIR "/db.conf",
+					    FILE_PATH "~", RF_SERVICES_DIR "/invalid.conf"};
+	struct rf_service_list all;
+
 	(void)state;
-	store_and_sync(DB);
-	assert_int_equal(chmod(rf_service_path(path, FILE_PATH), 0600), 0);
 	store_and_sync(DB "check = login --password secret\n");
-	assert_int_equal(stat(rf_service_path(path, FILE_PATH), &st), 0);
-	assert_int_equal(st.st_mode & 0777, 0600);
-	assert_int_equal(stat(rf_service_path(path, RF_SERVICES_VALID_DIR "/db.conf"), &st), 0);
-	assert_int_equal(st.st_mode & 0777, 0600);
+	assert_int_equal(get_mode(files[0]), 0600);
+	assert_int_equal(get_mode(files[1]), 0600);
+	put(files[2], DB);
+	put(files[3], "check = login --password secret");
+	for (unsigned i = 0; i < 4; i++)
+		assert_int_equal(chmod(rf_service_path(path, "%s", files[i]), 0644), 0);
+	assert_int_equal(rf_service_load_all(&all, RF_SERVICE_REMEMBER, error), 0);
+	rf_service_list_free(&all);
+	for (unsigned i = 0; i < 4; i++)
+		assert_int_equal(get_mode(files[i]), 0600);
 }
 
 static void guard_survives_without_any_valid_version(void **state)
@@ -195,7 +209,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		in_root(last_valid_version_stays_in_force),
 		in_root(new_file_cannot_take_an_address),
-		in_root(private_file_stays_private),
+		in_root(files_are_private),
 		in_root(guard_survives_without_any_valid_version),
 		in_root(unit_that_leaves_needs_its_mounts),
 		in_root(generator_writes_the_names_of_the_manual),

@@ -251,10 +251,10 @@ static int on_ini_key(void *arg, const char *section, const char *name, const ch
 	    is_command(p, name))
 		return !parse_error(
 			p,
-			"%s: The text after the semicolon in \"%s ;\" is a comment and "
+			"%s: The text after the semicolon is a comment and "
 			"does not run. Put all commands in one pair of quotes, or begin "
 			"the comment with #.",
-			name, text);
+			name);
 	return !p->failed && !parse_key(p, name, needs_quotes(p, unquoted) ? text : unquoted);
 }
 

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "daemon/lib/sys/directory.h"
+#include "daemon/lib/sys/file_permissions.h"
 #include "ringfence/claim.h"
 
 #define DROPIN_PATTERN "/etc/ringfence/conf.d/*.conf"
@@ -83,6 +84,39 @@ static char *read_saved_file(const char *path)
 	}
 	fclose(in);
 	return text;
+}
+
+/* The search needs no parser, so it also finds a command in an invalid file or in a comment. */
+static bool has_command(const char *text)
+{
+	while (text && (text = strcasestr(text, "command"))) {
+		text += strlen("command");
+		text += strspn(text, " \t");
+		if (*text == '=' || *text == ':')
+			return true;
+	}
+	return false;
+}
+
+int rf_config_restrict_files(char failed[RF_CONFIG_PATH_BYTES])
+{
+	glob_t files = {};
+	int first_rc = 0;
+
+	glob("{" RF_CONFIG_PATH "," DROPIN_PATTERN "," RF_CONFIG_COPY_PATH "}", GLOB_BRACE,
+	     nullptr, &files);
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		char *text = read_saved_file(files.gl_pathv[i]);
+		const int rc = has_command(text) ? rf_restrict_readers(files.gl_pathv[i]) : 0;
+
+		free(text);
+		if (rc && !first_rc) {
+			first_rc = rc;
+			snprintf(failed, RF_CONFIG_PATH_BYTES, "%s", files.gl_pathv[i]);
+		}
+	}
+	globfree(&files);
+	return first_rc;
 }
 
 /* Replaces a file atomically and durably, unless it has this text. Returns 0 or -errno. */

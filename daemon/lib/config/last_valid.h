@@ -31,6 +31,11 @@ struct rf_config_mistake {
 
 /* Reads the files. Returns false without memory. Otherwise the caller frees files->text. */
 bool rf_config_read_text(struct rf_config_text *files);
+/*
+ * Restricts each file that has a command, which may contain a password, unless only a group can
+ * read it. Returns 0, or -errno and the path of the first file that is still public.
+ */
+[[nodiscard]] int rf_config_restrict_files(char failed[RF_CONFIG_PATH_BYTES]);
 /* Returns the text of the copy, which the caller frees, or NULL. */
 char *rf_config_read_copy(void);
 /* Makes `files` the copy and forgets any mistake. Returns 0 or -errno. */

@@ -69,3 +69,12 @@ enum rf_writers rf_check_file_writers(const char *path, char *why, size_t bytes)
 	}
 	return widest;
 }
+
+int rf_restrict_readers(const char *path)
+{
+	struct stat st;
+
+	if (stat(path, &st))
+		return -errno;
+	return st.st_mode & S_IROTH && chmod(path, st.st_mode & 07722) ? -errno : 0;
+}

@@ -28,4 +28,10 @@ enum rf_writers {
  */
 enum rf_writers rf_check_file_writers(const char *path, char *why, size_t bytes);
 
+/*
+ * Takes the read access away from the group and from other users, if every user can read a
+ * file. The write bits stay, so that an unsafe file is still rejected. Returns 0 or -errno.
+ */
+int rf_restrict_readers(const char *path);
+
 #endif

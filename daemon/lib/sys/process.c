@@ -5,12 +5,17 @@
 #include <signal.h>
 #include <spawn.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "process.h"
+
+/* RF_SCRIPT_PATH names this descriptor. It is the highest that every shell can close. */
+#define SCRIPT_FD 9
 
 /*
  * Uses CLONE_INTO_CGROUP (clone(2)). Moving the child afterwards would wait for an RCU grace
@@ -117,6 +122,19 @@ int rf_spawn(char *const *argv, int child_fd, pid_t *pid)
 int rf_spawn_group(char *const *argv, pid_t *pid)
 {
 	return spawn_program(argv, RF_INHERIT, POSIX_SPAWN_SETPGROUP, pid);
+}
+
+/* The shell opens the path again, so the commands of the script need not inherit the memfd. */
+bool rf_pass_script(const char *text)
+{
+	const int fd = memfd_create("ringfence-script", MFD_CLOEXEC);
+	const bool is_passed = fd >= 0 &&
+			       dprintf(fd, "exec %d<&-; %s\n", SCRIPT_FD, text) > 0 &&
+			       assign_fd(fd, SCRIPT_FD);
+
+	if (fd >= 0 && fd != SCRIPT_FD)
+		close(fd);
+	return is_passed;
 }
 
 int rf_exit_code(int wait_status)

@@ -52,6 +52,14 @@ void rf_exec(const char *program, char *const *argv);
 int rf_spawn(char *const *argv, int child_fd, pid_t *pid);
 /* Works like rf_spawn(), but makes the program the leader of a new process group. */
 int rf_spawn_group(char *const *argv, pid_t *pid);
+/*
+ * Puts a script into a memfd, because every user can read the arguments of a process. The
+ * program RF_SCRIPT_ARGV then runs it. Call this in a child, because it replaces descriptor 9.
+ * Returns false, with errno set, if it fails.
+ */
+[[nodiscard]] bool rf_pass_script(const char *text);
+#define RF_SCRIPT_PATH "/proc/self/fd/9"
+#define RF_SCRIPT_ARGV ((char *const[]){"/bin/sh", RF_SCRIPT_PATH, NULL})
 /* Converts a status of waitpid(2) to the exit status, or to 128 plus the signal number. */
 int rf_exit_code(int wait_status);
 

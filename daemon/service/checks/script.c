@@ -119,8 +119,9 @@ static bool hide_volume(const struct rf_service *s)
 	signal(SIGTERM, SIG_DFL);
 	signal(SIGPIPE, SIG_DFL);
 	export_environment(run);
-	if (!chdir("/") && (!run->hides_volume || hide_volume(run->service)))
-		rf_exec("/bin/sh", (char *[]){"sh", "-c", (char *)text, NULL});
+	if (!chdir("/") && (!run->hides_volume || hide_volume(run->service)) &&
+	    rf_pass_script(text))
+		rf_exec(*RF_SCRIPT_ARGV, RF_SCRIPT_ARGV);
 	dprintf(STDERR_FILENO, "Failed to prepare the script: %s.", rf_error_text(errno));
 	_exit(RF_SCRIPT_CANNOT_EXECUTE);
 }
@@ -165,7 +166,11 @@ static void set_script_message(struct rf_script *run, const char *text, int stat
 	size_t used = 0;
 
 	for (; *text && used < sizeof(run->message) - 2; text++)
-		if (!strchr(" \t\r\n", *text))
+		/* The shell begins its messages with this path, which means nothing to a user.
+		 */
+		if (!strncmp(text, RF_SCRIPT_PATH ": ", sizeof(RF_SCRIPT_PATH) + 1))
+			text += sizeof(RF_SCRIPT_PATH);
+		else if (!strchr(" \t\r\n", *text))
 			run->message[used++] = *text;
 		else if (used && run->message[used - 1] != ' ')
 			run->message[used++] = ' ';

@@ -29,7 +29,6 @@
 #include "old_service.h"
 #include "sync.h"
 
-#define EDITED_DIR "/var/lib/ringfence/edited"
 #define START_PATTERN RF_UNITS_DIR "/ringfence-leader@*"
 
 struct conversion {
@@ -164,10 +163,11 @@ static int write_definition(struct conversion *c, const struct old_service *old)
 	if (rc)
 		return rc;
 	text = rf_service_format(&s);
-	rc = rf_text_file_write(rf_service_path(path, RF_SERVICES_VALID_DIR "/%s.conf", s.name),
-				text, c->error);
+	rc = rf_text_file_write_private(
+		rf_service_path(path, RF_SERVICES_VALID_DIR "/%s.conf", s.name), text,
+		c->error);
 	if (rc >= 0 && access(rf_service_path(path, RF_SERVICES_DIR "/%s.conf", s.name), F_OK))
-		rc = rf_text_file_write(path, text, c->error);
+		rc = rf_text_file_write_private(path, text, c->error);
 	free(text);
 	return rc < 0 ? rc : 0;
 }
@@ -179,8 +179,9 @@ static int save_if_edited(struct conversion *c, const char *file)
 
 	rf_text_file_read(rf_service_path(path, "%s", file), &text, c->error);
 	if (text && !rf_is_guard(text) && old_file_is_edited(text))
-		rc = rf_text_file_write(rf_service_path(path, EDITED_DIR "%s", file), text,
-					c->error);
+		rc = rf_text_file_write_private(
+			rf_service_path(path, RF_SERVICES_EDITED_DIR "%s", file), text,
+			c->error);
 	if (rc > 0)
 		fprintf(stderr,
 			"%s was edited by hand, and no longer applies. A copy is in %s. Move "

@@ -59,6 +59,13 @@ expect_exit 0 on a ringfence "${SERVICE[@]}"
 expect_exit 0 on a ringfence move data --to a
 each "cp $CONF /etc/good.conf; mkdir -p /etc/ringfence/conf.d"
 
+# The files are private from the start, and a public one is restricted as soon as it has a command.
+each "[ \$(stat -c %a $CONF) = 600 ]; chmod 644 $CONF; ringfence reload
+	printf '[health]\ncommand = TOKEN=hidden-word true\n' | install -m 644 /dev/stdin /etc/ringfence/conf.d/50-health.conf
+	ringfence reload; [ \$(stat -c %a $CONF) = 644 ]; grep -q hidden-word /var/lib/ringfence/config-last-valid
+	! setpriv --reuid 65534 --regid 65534 --clear-groups grep -rqs hidden-word /etc/ringfence /var/lib/ringfence"
+correct
+
 survives "printf '[log]\nlevle = info\n' >/etc/ringfence/conf.d/50-log.conf" '50-log.conf:2: Unknown key'
 survives "sed -i 's/^name = prod/name = prdo/' $CONF" "names cluster 'prdo'"
 survives "sed -i 's/volume vol0/volume vol1/' $CONF" vol1

@@ -12,6 +12,8 @@ own_check() {
 	gives '^failed The check has failed\. no good\.$' check 'check=echo ignored; printf "no\n  good\n" >/dev/stderr; false'
 	gives '^busy .*recovering' check 'check=echo recovering; exit 75'
 	gives '^unknown .*not found' check check=no-such-program
+	# shellcheck disable=SC2016 # The check expands the variable.
+	gives '^failed .* /bin/sh [/a-z0-9]*\.$' check 'check=TOKEN=secret xargs -0 </proc/$$/cmdline; false'
 	gives '^failed .*within 0.5 s' check check=yes check-timeout=500ms
 	gives '^passed' check 'check=sleep 4711 & :'
 	expect "a child of the check has survived" wait_until 5 in_machine sh -c '! pgrep -fx "sleep 4711"'

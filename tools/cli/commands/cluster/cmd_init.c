@@ -289,7 +289,7 @@ static int create_cluster(struct init_plan *p, struct rf_timing *timing)
 	explicit_bzero(&keys, sizeof(keys));
 	if (!rc && p->existing)
 		return config_edit_append_section(p->config_text, p->volume);
-	return rc ?: install_file(RF_CONFIG_PATH, p->config_text, 0644, "configuration");
+	return rc ?: install_file(RF_CONFIG_PATH, p->config_text, 0600, "configuration");
 }
 
 static void print_join_step(const struct init_plan *p)

@@ -341,7 +341,7 @@ static int install_join_files(struct join *j)
 		rc = array_test_store_results(hosts_local(), j->data.array_results);
 	if (rc || !j->is_configured)
 		return rc
-			       ?: install_file(RF_CONFIG_PATH, j->data.config_text, 0644,
+			       ?: install_file(RF_CONFIG_PATH, j->data.config_text, 0600,
 					       "configuration");
 	if (j->has_added)
 		return append_added_sections(j);
