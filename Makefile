@@ -288,6 +288,8 @@ install: all install-lib install-man
 	$(call rf_install,0644,$(DOCDIR),README.md)
 	$(call rf_install,0644,$(DATADIR),tools/packaging/ringfence.conf.example)
 	$(call rf_install_paths,$(SYSCONFDIR)/needrestart/conf.d,ringfence.conf,tools/packaging/needrestart.conf)
+	$(call rf_install_paths,$(SYSCONFDIR)/dpkg/dpkg.cfg.d,ringfence,tools/packaging/dpkg.cfg)
+	$(call rf_install,0755,$(DATADIR),tools/packaging/dpkg-hook)
 	$(if $(DESTDIR),,@tools/integration/agents/link '$(OCFDIR)' '$(SBINDIR)')
 
 uninstall:

@@ -258,6 +258,9 @@ static void apply_change(struct service *s)
 	set_definition(s, s->changed);
 	free(s->changed);
 	s->changed = NULL;
+	/* A cover of a former mount point can be removed only now. */
+	if (s->is_replaced)
+		definitions_invalidate();
 	s->is_replaced = s->is_prepared = false;
 	s->needs_members = s->m->addresses.is_outdated = true;
 	s->next_rehearsal_ms = 0;

@@ -99,6 +99,17 @@ step $EVERYWHERE filesystems-start bind=link/new:/srv/other
 host '! test -e /run/new'
 step $BUSY devices-stop
 
+say "a mount point rejects writes after an unmount, also one on the volume"
+step $OK filesystems-start bind=www/inner:/srv/app/nested
+host 'echo >/srv/app/nested/file; test -e /srv/app/www/inner/file; umount /srv/app/nested; ! touch /srv/app/nested/lost'
+step $BROKEN filesystems-observe bind=www/inner:/srv/app/nested
+step $OK filesystems-stop
+host '! grep /srv/ /proc/self/mountinfo'
+host '! touch /srv/app/lost'
+host '! touch /srv/uploads/lost'
+step $OK filesystems-start
+host 'touch /srv/app/nested/file'
+
 say "each fault of a mount is reported"
 is_reported 'umount /srv/uploads' '/srv/uploads is not mounted'
 is_reported 'mount -o remount,ro /srv/app' 'read-only'
@@ -115,6 +126,19 @@ host 'mkdir /srv/apple /srv/app/inner; mount -t tmpfs inner /srv/app/inner; fsfr
 	cd /srv/app/inner; setsid -f sleep 600'
 must 10 "the filesystem is unmounted" step_gives $OK filesystems-stop
 host 'pgrep tail; ! pgrep -f "^sleep 600"'
+
+say "a stop changes no mount outside the volume, and ends the copies in other namespaces"
+host 'mount --make-shared /srv; mkdir /srv/tree; mount -t tmpfs tree /srv/tree; mkdir /srv/tree/leaf
+	mount -t tmpfs leaf /srv/tree/leaf; cd /srv/tree/leaf
+	setsid -f unshare --mount --propagation slave sh -c "touch /run/sandbox; exec sleep 602"'
+must 10 "a namespace follows the mounts" in_host test -e /run/sandbox
+for propagation in rshared rslave; do
+	step $OK filesystems-start
+	host "mkdir -p /srv/app/jail; mount --rbind --make-$propagation /srv/tree /srv/app/jail"
+	step $OK filesystems-stop
+	host 'grep -q " /srv/tree/leaf " /proc/self/mountinfo; grep -q " /srv/tree/leaf " /proc/$(pgrep -fx "sleep 602")/mountinfo'
+done
+host 'kill $(pgrep -fx "sleep 602"); umount --lazy /srv/tree; mount --make-private /srv'
 
 say "a stop names what it cannot end"
 step $OK filesystems-start

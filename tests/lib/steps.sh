@@ -3,7 +3,7 @@
 #
 # This fixture runs the steps of a service with rf-step, on a node of the namespace lab. Source it after lab.sh.
 #
-#   steps_begin NODE               Give the node its own /dev, /run, /srv and processes, and select it.
+#   steps_begin NODE               Give the node its own /dev, /run, /srv, /var/lib and processes, and select it.
 #   in_host COMMAND...             Run COMMAND there. Programs in $LAB/bin come first in its PATH.
 #   step STATUS ACTION [KEY=VALUE...]   Run rf-step for the service app, and expect that exit status.
 #   step_gives STATUS ACTION [KEY=VALUE...]   Succeed if it has that exit status.
@@ -23,6 +23,7 @@ steps_begin() {
 	# shellcheck disable=SC2016 # for the inner shell
 	ip netns exec "$LAB_TAG-n$1" unshare --mount --pid --fork --kill-child --mount-proc bash -ec '
 		mount -t tmpfs run /run
+		mount -t tmpfs lib /var/lib
 		mount -t tmpfs srv /srv
 		mount -t tmpfs dev /srv
 		for node in null zero urandom fuse loop-control; do [ ! -e /dev/$node ] || cp -a /dev/$node /srv/; done

@@ -61,6 +61,8 @@ expected() {
 	echo "644 usr/share/ringfence/selinux/ringfence.cil"
 	echo "755 usr/share/ringfence/selinux/load"
 	echo "644 etc/sos/extras.d/ringfence"
+	echo "644 etc/dpkg/dpkg.cfg.d/ringfence"
+	echo "755 usr/share/ringfence/dpkg-hook"
 	echo "644 etc/needrestart/conf.d/ringfence.conf"
 	echo "755 usr/libexec/ringfence/ringfence-supervisor"
 	echo "755 etc/ringfence/hooks.d/50-systemd"

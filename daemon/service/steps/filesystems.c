@@ -19,6 +19,7 @@
 #include "filesystems.h"
 #include "mount_point.h"
 #include "volume_group.h"
+#include "write_protection.h"
 
 #define DEVICE_BYTES (2 * RF_SERVICE_PATH_BYTES)
 
@@ -130,6 +131,7 @@ static enum rf_step_result start_mount(const struct rf_service *s,
 	result = step_content_check(device, &content, text);
 	if (result)
 		return result;
+	step_protect_before_mount(s, m->path);
 	if (step_check_record(put_mount_record(r, number, content.type, m->path)
 				      ? rf_mount_records_store(r, s->volume, s->name)
 				      : -E2BIG,
@@ -171,7 +173,8 @@ static int open_bind_source(const char *root, const char *below, const struct st
 	return fd < 0 ? -error : fd;
 }
 
-static enum rf_step_result start_bind(const struct rf_service_bind *b,
+static enum rf_step_result start_bind(const struct rf_service *s,
+				      const struct rf_service_bind *b,
 				      const struct rf_mount_records *r, char *text)
 {
 	const struct rf_mount_record *m = step_find_parent_mount(r, b->source);
@@ -184,6 +187,7 @@ static enum rf_step_result start_bind(const struct rf_service_bind *b,
 		return RF_STEP_OK;
 	if (step_mount_point_create(b->path, text))
 		return RF_STEP_FAILED;
+	step_protect_before_mount(s, b->path);
 	fd = stat(b->path, &target)
 		     ? -errno
 		     : open_bind_source(m->path, b->source + strlen(m->path), &target);
@@ -225,7 +229,7 @@ enum rf_step_result rf_filesystems_start(const struct rf_service *s,
 	for (unsigned i = 0; !result && i < s->mounts; i++)
 		result = start_mount(s, &s->mount[i], &r, text);
 	for (unsigned i = 0; !result && i < s->binds; i++)
-		result = start_bind(&s->bind[i], &r, text);
+		result = start_bind(s, &s->bind[i], &r, text);
 	return result;
 }
 

@@ -2,11 +2,13 @@
 /* Implements mount_point.h. */
 #include <dirent.h>
 #include <libgen.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "cover.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "mount_point.h"
 
@@ -51,11 +53,12 @@ static enum rf_step_result check_mount_point(const char *path, char *text)
 enum rf_step_result step_mount_point_rehearse(const char *path, char text[RF_STEP_TEXT_BYTES])
 {
 	struct step_output out;
-	char mode[4];
+	char mode[4], resolved[PATH_MAX];
 
 	if (check_mount_point(path, text))
 		return RF_STEP_FAILED;
-	if (!rf_sysfs_read_line(mode, sizeof(mode), SELINUX_MODE) || strcmp(mode, "1"))
+	if (!rf_sysfs_read_line(mode, sizeof(mode), SELINUX_MODE) || strcmp(mode, "1") ||
+	    step_is_covered(realpath(path, resolved) ?: path))
 		return RF_STEP_OK;
 	if (step_run(STEP_ARGV("restorecon", "-inv", path), 0, &out))
 		return step_fail(
@@ -64,10 +67,10 @@ enum rf_step_result step_mount_point_rehearse(const char *path, char text[RF_STE
 			"restorecon has failed. Run: restorecon -nv %s",
 			path, path);
 	if (*out.output)
-		return step_fail(
-			text,
-			"The mount point %s has a wrong SELinux label. Run: restorecon %s",
-			path, path);
+		return step_fail(text,
+				 "The mount point %s has a wrong SELinux label. Run: chattr -f "
+				 "-i %s; restorecon %s",
+				 path, path, path);
 	return RF_STEP_OK;
 }
 

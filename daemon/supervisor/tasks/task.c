@@ -10,6 +10,7 @@
 #include "daemon/service/checks/probe.h"
 #include "daemon/service/checks/rehearsal.h"
 #include "daemon/service/step_records.h"
+#include "daemon/service/steps/write_protection.h"
 #include "daemon/service/systemd/sync.h"
 #include "members.h"
 #include "observe.h"
@@ -101,6 +102,9 @@ static int sync_units(bool converts, char *error)
 	int rc = rf_service_load_all(&list, RF_SERVICE_REMEMBER, sync_error);
 
 	if (!rc) {
+		/* A unit may be about to start on a directory that has left its service. */
+		if (rf_mount_points_release(&list, sync_error))
+			fprintf(stderr, "%s\n", sync_error);
 		rf_service_list_free(&list);
 		rc = rf_service_sync_units(sync_error);
 	}
@@ -161,12 +165,29 @@ static bool has_step_obstacle(const struct rf_service *s, uint32_t flags, char *
 	       (flags & RF_ORDER_USES_XFS && rf_steps_rehearse_type("xfs", text));
 }
 
+/* The files decide, because the definition of this worker may be outdated. */
+static enum rf_step_result protect_mount_points(const char *name,
+						const struct rf_service_list *all, char *text)
+{
+	const struct rf_service_entry *e = rf_service_find(all, name);
+	enum rf_step_result result;
+	int lock;
+
+	if (!e || !e->is_usable || !rf_mount_points_protect(&e->service, false, text))
+		return RF_STEP_OK;
+	lock = lock_part("service", name, LOCK_STORAGE);
+	result = rf_mount_points_protect(&e->service, true, text);
+	close(lock);
+	return result;
+}
+
 static void rehearse_start(const struct rf_service *s, uint32_t flags, struct task_reply *r)
 {
 	static struct rf_rehearsal rehearsal;
 	struct findings *f = &r->findings;
 	struct rf_service_list all;
 	const bool has_all = !rf_service_load_all(&all, 0, r->text);
+	const bool is_writable = has_all && protect_mount_points(s->name, &all, r->text);
 
 	r->result = !rf_rehearse_service(&rehearsal, s, has_all ? &all : NULL);
 	if (has_all)
@@ -175,7 +196,8 @@ static void rehearse_start(const struct rf_service *s, uint32_t flags, struct ta
 	strcpy(f->text, rehearsal.text);
 	f->files = rehearsal.files;
 	memcpy(f->file, rehearsal.file, sizeof(f->file));
-	if (f->finding == RF_FINDING_IDS || !has_step_obstacle(s, flags, r->text))
+	if (f->finding == RF_FINDING_IDS ||
+	    (!is_writable && !has_step_obstacle(s, flags, r->text)))
 		return;
 	f->finding = RF_FINDING_CANNOT_START;
 	snprintf(f->text, sizeof(f->text), "%.*s", (int)sizeof(f->text) - 1, r->text);

@@ -83,7 +83,7 @@ define_mistakes() {
 	define_mistake HARMFUL unit-test 'test of /opt/app/disabled fails' 'touch /opt/app/disabled' 'rm /opt/app/disabled'
 	define_mistake HARMFUL user 'user app is unknown' 'usermod -l former app' 'usermod -l app former'
 	define_mistake HARMFUL user-id 'ID 4712 instead of 4711' 'usermod -u 4712 app' 'usermod -u 4711 app'
-	define_mistake HARMFUL mount-point '/srv/data is not a directory' 'rm -df /srv/data; ln -s /gone /srv/data' 'rm /srv/data'
+	define_mistake HARMFUL mount-point '/srv/data is not a directory' 'chattr -f -i /srv/data; rm -df /srv/data; ln -s /gone /srv/data' 'rm /srv/data'
 
 	define_hook HARMLESS notify-mode '90-notify-mode is group-writable' 775 "#!/bin/sh\\n$events\\n"
 	define_hook HARMLESS notify-crlf '90-notify-crlf has Windows line endings' 755 "#!/bin/sh\\r\\n$events\\r\\n"
@@ -94,6 +94,6 @@ define_mistakes() {
 	define_mistake HARMLESS notify-directory 'vol0 is group-writable' \
 		"install -d -m 775 $hooks/vol0; printf '#!/bin/sh\\n$events\\n' >$hooks/vol0/a; chmod 755 $hooks/vol0/a" "rm -r $hooks/vol0"
 	define_mistake HARMLESS hook-disabled '' "chmod -x $hooks/50-systemd" "chmod +x $hooks/50-systemd"
-	define_mistake HARMLESS no-mount-point '' 'rm -df /srv/data' true
+	define_mistake HARMLESS no-mount-point '' 'chattr -f -i /srv/data; rm -df /srv/data' true
 }
 define_mistakes

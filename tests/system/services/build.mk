@@ -14,7 +14,7 @@ ifeq ($(rf_quick),)
 		tests/system/services/supervisor-accidents.sh tests/system/services/restarts.sh tests/system/services/checks.sh tests/system/services/remedies.sh \
 		tests/system/services/file.sh tests/system/services/setup-accidents.sh tests/system/services/stopped.sh \
 		tests/system/services/request-accidents.sh tests/system/services/storage-accidents.sh tests/system/services/dependents.sh \
-		tests/system/services/database-accidents.sh tests/system/services/announced-shutdown.sh
+		tests/system/services/database-accidents.sh tests/system/services/announced-shutdown.sh tests/system/services/mount-points.sh
 else
 	@RF_SIDE_BY_SIDE=3 tests/lib/run services $(addprefix tests/system/services/,orderly-stop.sh database.sh setup.sh parts.sh)
 endif

@@ -198,6 +198,13 @@ if [ "$1" -eq 0 ] && command -v systemctl >/dev/null; then
 fi
 
 %postun
+if [ "$1" -eq 0 ]; then
+    # Make the mount points of the services writable again.
+    findmnt --raw --noheadings --types tmpfs --output SOURCE,TARGET | sed -n 's/^ringfence-absent:[^ ]* //p' |
+        xargs -r umount --lazy || :
+    cat /var/lib/ringfence/mount-points/* 2>/dev/null | xargs -r -d '\n' chattr -f -R -i || :
+    rm -rf /var/lib/ringfence/mount-points
+fi
 [ "$1" -ne 0 ] || [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 %posttrans

@@ -18,6 +18,7 @@
 #include "daemon/lib/sys/clock.h"
 #include "daemon/service/local_request.h"
 #include "daemon/service/steps/volume_group.h"
+#include "daemon/service/steps/write_protection.h"
 #include "daemon/service/systemd/sync.h"
 #include "originals.h"
 #include "tools/cli/lib/service/await.h"
@@ -31,6 +32,9 @@
 
 static int hold_fd = -1;
 static char hold_path[PATH_MAX];
+/* Holds the locks of rf_mount_point_suspend(). */
+static int suspension[2 * RF_SERVICE_ITEMS_MAX];
+static unsigned suspensions;
 
 /* The supervisor bounds each state of a service, so the wait for its reply needs no limit. */
 static int request_level(enum rf_local_verb verb, enum rf_service_level level, const char *name)
@@ -92,6 +96,47 @@ static int unmount_service(const struct setup *s)
 	if (rc || (!s->is_running && !s->is_mounted))
 		return rc;
 	return request_level(RF_LOCAL_DOWN, RF_LEVEL_MOUNTS, s->name);
+}
+
+/* The copy must see the local files, and sets them aside. */
+static int suspend_protection(const struct setup *s)
+{
+	char text[RF_STEP_TEXT_BYTES];
+	const char *directory;
+
+	while ((directory = rf_service_directory(&s->wanted, suspensions)))
+		if (rf_mount_point_suspend(&s->wanted, directory, &suspension[suspensions++],
+					   text))
+			return fail(RF_EXIT_IO, "%s", text);
+	return 0;
+}
+
+static void resume_protection(void)
+{
+	while (suspensions)
+		if (suspension[--suspensions] >= 0)
+			close(suspension[suspensions]);
+}
+
+/*
+ * Makes the former mount points writable, and protects those of the service. The supervisor
+ * does the same, but possibly after this command has returned. It also adds any covers.
+ */
+static int update_protection(const struct setup *s)
+{
+	char error[RF_SERVICE_ERROR_BYTES], ignored[RF_STEP_TEXT_BYTES];
+	const struct rf_service_entry *e;
+	struct rf_service_list all;
+	int rc;
+
+	if (rf_service_load_all(&all, 0, error))
+		return fail(RF_EXIT_IO, "%s", error);
+	rc = rf_mount_points_release(&all, error) ? fail(RF_EXIT_IO, "%s", error) : 0;
+	e = rf_service_find(&all, s->name);
+	if (e && e->is_usable)
+		(void)!rf_mount_points_protect(&e->service, false, ignored);
+	rf_service_list_free(&all);
+	return rc;
 }
 
 /* With `is_kept`, the service stays stopped until `ringfence start` or the next leadership. */
@@ -179,6 +224,7 @@ static int undo_preparation(const struct setup *s, int rc)
 	setup_find_device(s, 0, device);
 	if (s->copies && !s->is_installed && rc != RF_EXIT_CONFIG && !access(device, F_OK))
 		setup_run_data_action(s, "unmark");
+	resume_protection();
 	restore_service(s);
 	release_service(false);
 	return fail(rc,
@@ -241,7 +287,7 @@ static bool needs_storage(const struct setup *s, const struct setup_outcome *out
 	return is_changed && !s->skips_start;
 }
 
-int setup_install_service(struct setup *s, struct setup_outcome *outcome)
+static int install_service(struct setup *s, struct setup_outcome *outcome)
 {
 	const bool has_storage_work = needs_storage(s, outcome);
 	const bool stays_up = s->is_running && !has_storage_work;
@@ -259,6 +305,8 @@ int setup_install_service(struct setup *s, struct setup_outcome *outcome)
 	     : has_storage_work ? unmount_service(s)
 				: hold_service(s);
 	rc = rc ?: originals_mark_current(s) ?: store_service(s, s->text);
+	if (!rc && s->copies)
+		rc = suspend_protection(s);
 	if (!rc && has_storage_work)
 		rc = prepare_storage(s);
 	if (rc)
@@ -267,6 +315,7 @@ int setup_install_service(struct setup *s, struct setup_outcome *outcome)
 		rc = stop_units(s, s->copies || s->replaces_local);
 	if (!rc && s->copies)
 		rc = copy_data(s);
+	resume_protection();
 	/* The label of an incomplete copy keeps the service stopped, and the status shows it.
 	 */
 	if (!rc)
@@ -277,6 +326,14 @@ int setup_install_service(struct setup *s, struct setup_outcome *outcome)
 	    (s->skips_start && !s->is_running))
 		return rc;
 	return start_service(s, outcome);
+}
+
+/* The protection comes last, so that many local files do not prolong the outage. */
+int setup_install_service(struct setup *s, struct setup_outcome *outcome)
+{
+	const int rc = install_service(s, outcome), protection_rc = update_protection(s);
+
+	return rc ?: protection_rc;
 }
 
 int setup_remove_service(struct setup *s)
@@ -293,5 +350,5 @@ int setup_remove_service(struct setup *s)
 		     "nothing prevents it from running on several hosts at once. Make sure "
 		     "that the unit does not start at boot.",
 		     s->installed.unit[i], s->installed.volume);
-	return 0;
+	return update_protection(s);
 }

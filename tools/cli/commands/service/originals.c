@@ -10,12 +10,12 @@
 #include <unistd.h>
 
 #include "daemon/service/copy_marker.h"
+#include "daemon/service/steps/write_protection.h"
 #include "daemon/service/text_file.h"
 #include "originals.h"
 
-/* The script local-data also uses these two names. */
-#define OUTDATED_NAME "ringfence-outdated"
 /*
+ * The script local-data also uses RF_OUTDATED_NAME and this name.
  * This prefix and a directory, with % for /, name the mark of originals_mark_current(). The
  * file is empty unless --copy has written it.
  */
@@ -40,7 +40,7 @@ static bool may_be_on_volume(const struct setup *s, int directory)
 static bool is_original(const char *name)
 {
 	return strcmp(name, ".") && strcmp(name, "..") && strcmp(name, "lost+found") &&
-	       strcmp(name, OUTDATED_NAME);
+	       strcmp(name, RF_OUTDATED_NAME);
 }
 
 /* The descriptor keeps referring to the local directory if the volume is mounted meanwhile. */
@@ -50,12 +50,12 @@ static void move_entries(DIR *directory, const char *path)
 	unsigned moved = 0;
 
 	for (const struct dirent *entry; (entry = readdir(directory));) {
-		char target[sizeof(OUTDATED_NAME "/") + NAME_MAX];
+		char target[sizeof(RF_OUTDATED_NAME "/") + NAME_MAX];
 
 		if (!is_original(entry->d_name))
 			continue;
-		snprintf(target, sizeof(target), OUTDATED_NAME "/%s", entry->d_name);
-		if ((mkdirat(fd, OUTDATED_NAME, 0700) && errno != EEXIST) ||
+		snprintf(target, sizeof(target), RF_OUTDATED_NAME "/%s", entry->d_name);
+		if ((mkdirat(fd, RF_OUTDATED_NAME, 0700) && errno != EEXIST) ||
 		    renameat2(fd, entry->d_name, fd, target, RENAME_NOREPLACE))
 			fail(0, "%s/%s: Failed to set the outdated original aside: %m", path,
 			     entry->d_name);
@@ -65,7 +65,8 @@ static void move_entries(DIR *directory, const char *path)
 	if (moved && fsync(fd))
 		fail(0, "%s: Failed to sync the directory: %m", path);
 	if (moved)
-		note("The originals are now in %s/" OUTDATED_NAME ", below the mount.", path);
+		note("The originals are now in %s/" RF_OUTDATED_NAME ", below the mount.",
+		     path);
 }
 
 void originals_set_aside(const struct setup *s)
