@@ -19,6 +19,7 @@
 #include "daemon/lib/sys/text.h"
 #include "daemon/lib/cache/mounts.h"
 #include "filesystems.h"
+#include "foreign_mounts.h"
 #include "mount_point.h"
 
 /* An attempt waits this long for killed processes, and for the kernel to release a filesystem.
@@ -178,6 +179,28 @@ static struct libmnt_fs *find_leaf_mount(struct libmnt_table *table, struct libm
 }
 
 /*
+ * Keeps the unmount of `leaf` from propagating to a mount outside the volume. `detached` holds
+ * the ID of the last tree whose copies were detached.
+ */
+static enum rf_step_result isolate_leaf(struct libmnt_table *table, struct libmnt_fs *leaf,
+					dev_t device, int *detached, char *text)
+{
+	struct libmnt_fs *tree = step_find_foreign_tree(table, leaf, device);
+	const int rc = tree ? step_make_tree_private(mnt_fs_get_target(tree)) : 0;
+
+	if (rc)
+		return step_report(text, RF_STEP_BUSY,
+				   "Failed to make the mounts in %s private: %s. Check for a "
+				   "mount that hides them.",
+				   mnt_fs_get_target(tree), rf_error_text(-rc));
+	if (tree && mnt_fs_get_id(tree) != *detached) {
+		*detached = mnt_fs_get_id(tree);
+		step_detach_tree_copies(tree, device);
+	}
+	return RF_STEP_OK;
+}
+
+/*
  * Unmounts every mount of a device, including bind mounts and whatever is mounted on them. The
  * table is read again after each, because an unmount propagates to the peers of its parent.
  */
@@ -185,6 +208,7 @@ static enum rf_step_result unmount_device(const struct rf_mount_record *m, char 
 {
 	struct libmnt_iter *iter = mnt_new_iter(MNT_ITER_BACKWARD);
 	enum rf_step_result result = RF_STEP_OK;
+	int detached = -1;
 
 	for (bool is_mounted = true; is_mounted && !result;) {
 		struct libmnt_table *table =
@@ -196,8 +220,11 @@ static enum rf_step_result unmount_device(const struct rf_mount_record *m, char 
 			result = step_report(text, RF_STEP_BUSY, "Failed to read %s: %s.",
 					     RF_OWN_MOUNTS, rf_error_text(errno));
 		if (fs) {
+			struct libmnt_fs *leaf = find_leaf_mount(table, iter, fs);
+
 			thaw_path(mnt_fs_get_target(fs));
-			result = unmount_leaf(find_leaf_mount(table, iter, fs), text);
+			result = isolate_leaf(table, leaf, m->device, &detached, text)
+					 ?: unmount_leaf(leaf, text);
 		}
 		mnt_unref_table(table);
 	}
