@@ -2,7 +2,7 @@
 # Runs the black-box test of data integrity. See ringfence-hacking(7).
 #
 #   make check-integrity                  Inject each fault once for each fence.
-#   make check-integrity QUICK=1          Test only the fence `expiry`.
+#   make check-integrity QUICK=1          Test only the fence `expiry`, and the supervised services.
 #   make check-integrity MINUTES=30       Test each of two groups of fences for half an hour,
 #                                         and then a pool for as long.
 #   make check-integrity FENCE="gate expiry" SEED=7
@@ -17,8 +17,8 @@ $(eval $(call rf_program,rf-pool-load,tests/system/integrity/pool_load.c,librf-f
 integrity_minutes = $(if $(filter file,$(origin MINUTES)),0,$(MINUTES))
 
 .PHONY: check-integrity check-integrity-pool check-integrity-checker
-check-integrity: $(B)/bin/rf-load $(B)/bin/rf-pool-load $(if $(TREE),,$(vm_programs) $(B)/lib/nbdkit-ringfence-plugin.so)
-	@PYTHONDONTWRITEBYTECODE=1 tests/system/integrity/run --fences '$(or $(FENCE),$(if $(rf_quick),expiry))' \
+check-integrity: $(B)/bin/rf-load $(B)/bin/rf-pool-load $(if $(TREE),,all $(vm_programs))
+	@PYTHONDONTWRITEBYTECODE=1 tests/system/integrity/run --fences '$(or $(FENCE),$(if $(rf_quick),expiry service))' \
 		--minutes $(integrity_minutes) --seed $(SEED) --kernel $(lastword $(VM)) $(TREE:%=--tree %)
 
 check-integrity-pool:

@@ -39,6 +39,7 @@ exec sleep infinity
 
 class Machine:
     """A host or the storage host. The lock serializes booting, powering off and starting processes."""
+    init: subprocess.Popen[bytes]  # the first process of this boot
 
     def __init__(self, cluster: "Cluster", number: int, luns: tuple[str, ...]) -> None:
         self.cluster, self.number, self.luns = cluster, number, luns
@@ -52,14 +53,22 @@ class Machine:
         self.daemon: subprocess.Popen[bytes] | None = None
         self.daemon_holds = 0  # number of faults that keep the daemon from being restarted
 
+    def create_namespaces(self) -> subprocess.Popen[bytes]:
+        """Start the first process, which prints a line when its namespaces are ready."""
+        (self.home / "boot_id").write_text(f"{uuid.uuid4()}\n")
+        return subprocess.Popen(["unshare", "--net", "--mount", "sh", "-ec", BOOT_SCRIPT, "sh", self.home],
+                                stdout=subprocess.PIPE)
+
+    def kill_processes(self) -> None:
+        wait_for(f"the processes of {self.name} to exit", lambda: not self.send_signal(signal.SIGKILL))
+        self.init.wait()
+
     def boot(self) -> None:
         with self.lock:
             self.attachments = {}
             for lun in self.luns:
                 self.attachments[lun] = self.cluster.storage.attach(self.number, lun)
-            (self.home / "boot_id").write_text(f"{uuid.uuid4()}\n")
-            self.init = subprocess.Popen(["unshare", "--net", "--mount", "sh", "-ec", BOOT_SCRIPT, "sh", self.home],
-                                         stdout=subprocess.PIPE)
+            self.init = self.create_namespaces()
             assert self.init.stdout
             with self.init.stdout as output:
                 if not output.readline():
@@ -86,8 +95,7 @@ class Machine:
             run("ip", "-batch", "-", stdin="".join(f"link del {network}{self.number}\n" for network in NETWORKS))
             for attachment in self.attachments.values():
                 attachment.power_off()
-            wait_for(f"the processes of {self.name} to exit", lambda: not self.send_signal(signal.SIGKILL))
-            self.init.wait()
+            self.kill_processes()
             while self.attachments:
                 self.attachments.popitem()[1].remove()
 
@@ -118,7 +126,8 @@ class Machine:
     def send_signal(self, number: signal.Signals, *names: str) -> int:
         """Signal the processes of this machine, or those with one of the names. Return their number."""
         sent = 0
-        for pid in (int(entry) for entry in os.listdir("/proc") if entry.isdigit()):
+        # nsenter stops itself if it finds its child stopped, so children continue first.
+        for pid in sorted(map(int, filter(str.isdigit, os.listdir("/proc"))), reverse=number == signal.SIGCONT):
             with suppress(ProcessLookupError, FileNotFoundError):
                 if self.owns(pid) and (not names or Path(f"/proc/{pid}/comm").read_text().startswith(names)):
                     os.kill(pid, number)
@@ -144,6 +153,10 @@ class Machine:
 
     def daemon_command(self) -> list[object]:
         raise NotImplementedError
+
+    def signal_daemon(self, number: signal.Signals) -> None:
+        assert self.daemon
+        self.daemon.send_signal(number)
 
     def is_daemon_running(self) -> bool:
         return self.daemon is not None and self.daemon.poll() is None
@@ -176,9 +189,12 @@ class Host(Machine):
         self.random = random.Random(f"{cluster.seed} {number}")
 
     def configure(self) -> None:
+        self.config.write_text(self.format_config() + f"[hooks]\ndir = {WORK}/hooks\n")
+
+    def format_config(self) -> str:
         fence = self.cluster.fence.setting
         text = (f"[cluster]\nname = lab\nnode-id = {self.number}\n[network]\ninterface = cluster\n"
-                f"[auth]\nkey-file = {KEY}\n[hooks]\ndir = {WORK}/hooks\n"
+                f"[auth]\nkey-file = {KEY}\n"
                 "[restart]\nafter-crash = yes\nwithin = 3 s\ncrash-window = 0\n"
                 f"[volume {VOLUME}]\ndevice = {', '.join(str(self.device(lun)) for lun in DATA_LUNS)}\n"
                 f"area = {self.device(self.cluster.area_lun)}\nfence = {fence}\n")
@@ -189,7 +205,7 @@ class Host(Machine):
         if fence == "gate":
             # The kernel knows no bound for these disks. The lab keeps within the grace period.
             text += "gate-flight = warn\n"
-        self.config.write_text(text)
+        return text
 
     def application_devices(self) -> list[Path]:
         """Return the gates if the fence has them, and else the LUNs."""
@@ -219,6 +235,9 @@ class Host(Machine):
 
     def supervise(self) -> None:
         super().supervise()
+        self.supervise_application()
+
+    def supervise_application(self) -> None:
         has_exited = not self.service or self.service.poll() is not None
         if has_exited and self.is_daemon_running() and time.monotonic() > self.service_started + 1:
             self.service_started = time.monotonic()
@@ -226,13 +245,15 @@ class Host(Machine):
 
 
 class Cluster:
-    def __init__(self, fence: str, seed: int, build: Path, load: Path, storage: Storage) -> None:
+    def __init__(self, fence: str, seed: int, build: Path, load: Path, installed: Path, storage: Storage,
+                 host_type: type[Host]) -> None:
         self.fence, self.seed, self.build, self.load, self.storage = FENCES[fence], seed, build, load, storage
+        self.installed = installed  # the result of `make install`, for hosts with systemd
         self.area_lun = "quorum" if "reservation" in fence else "raw"
         self.pause_ms = 250 if self.fence.needs_vm else 50
         self.data_offset = 0
-        self.hosts = [Host(self, number) for number in HOSTS]
-        self.server = Server(self, 0, DATA_LUNS) if fence == "target" else None
+        self.hosts = [host_type(self, number) for number in HOSTS]
+        self.server = Server(self, 0, DATA_LUNS) if self.fence.setting == "target" else None
         self.machines: list[Machine] = [*self.hosts, *filter(None, [self.server])]
         self.errors: list[Exception] = []  # of background threads
 

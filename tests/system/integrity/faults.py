@@ -19,6 +19,7 @@ from system import WAIT_LIMIT_S, log, wait_for
 
 # Process names, which the kernel truncates to 15 characters.
 FENCER = "ringfence-fence"
+SUPERVISOR = "ringfence-super"
 HELPERS = (FENCER, "ringfence-will", "ringfence-start", "ringfence-hooks")
 
 HANDOVER_S = 20  # includes an application that is slow to stop
@@ -102,7 +103,7 @@ class Faults:
             machine.daemon_holds += 1
             if helpers:
                 machine.send_signal(number, *helpers)
-            machine.daemon.send_signal(number)
+            machine.signal_daemon(number)
         time.sleep(seconds)
         with machine.lock:
             machine.daemon_holds -= 1
@@ -122,6 +123,9 @@ class Faults:
 
     def kill_application(self, host: Host, step: Step) -> bool:
         return self.cluster.active_host().send_signal(signal.SIGKILL, "rf-load") > 0
+
+    def kill_supervisor(self, host: Host, step: Step) -> bool:
+        return host.send_signal(signal.SIGKILL, SUPERVISOR) > 0
 
     @staticmethod
     def power_cycle(machine: Machine, seconds: float) -> bool:
@@ -150,6 +154,9 @@ class Faults:
     def freeze_fencer(self, host: Host, step: Step) -> bool:
         """Freeze the fencer, alone or with the daemon and its other helpers."""
         return self.freeze(host, step.seconds, FENCER, *("ringfenced", *HELPERS) * (step.variant % 2))
+
+    def freeze_supervisor(self, host: Host, step: Step) -> bool:
+        return self.freeze(host, step.seconds, SUPERVISOR)
 
     def freeze_processes(self, host: Host, step: Step) -> bool:
         return self.freeze(host, step.seconds)
@@ -262,6 +269,11 @@ class Faults:
             return False
         time.sleep(BRIEF)
         return self.move_to(first)
+
+    def unmount(self, host: Host, step: Step) -> bool:
+        """Unmount a filesystem under the running application, which must not write to the mount point."""
+        directory = ("/srv/ext4", "/srv/xfs")[step.variant % 2]
+        return self.succeeds(self.cluster.active_host().start("commands", "umount", "--lazy", directory))
 
     def change(self, host: Host, step: Step) -> bool:
         """Change the lease. If another fault interrupts the command, finish_change() completes it."""

@@ -7,6 +7,7 @@ class Fence(NamedTuple):
     setting: str  # value of "fence =" in the configuration
     needs_vm: bool  # for device-mapper or SCSI
     bounds_flight: bool  # the guarantee assumes that a write lands or fails within the grace period
+    is_supervised: bool = False  # the hosts have systemd, and ringfence-supervisor runs the application
 
 
 FENCES = {
@@ -15,6 +16,7 @@ FENCES = {
     "gate": Fence("gate", needs_vm=True, bounds_flight=True),
     "reservation-gate": Fence("reservation, gate", needs_vm=True, bounds_flight=False),
     "expiry": Fence("expiry", needs_vm=False, bounds_flight=True),
+    "service": Fence("target", needs_vm=False, bounds_flight=False, is_supervised=True),
 }
 
 # Timings of the area in milliseconds. They leave room for five labs on two processors.
@@ -56,6 +58,11 @@ COVERAGE = {
     "standby-reader":   (LONG,  LONG,      LONG,  LONG,    LONG),
 }
 
+# The lab "service" has the faults of "target", with these changes. It omits the slow faults that concern only the
+# NBD server and the quorum area, so that it ends with the lab "expiry".
+SUPERVISED = {"kill-supervisor": BRIEF, "freeze-supervisor": LONG, "unmount": BRIEF,
+              **dict.fromkeys(("reconnect-client", "standby-reader", "change", "maintenance"), NEVER)}
+
 # Faults that are covered only while no other fault is active. With "expiry" the fencer writes
 # dirty pages back at the deadline, and a daemon that hangs does not replace a fencer that died.
 ALONE = {"expiry": {"kill-fencer"}}
@@ -63,5 +70,7 @@ ALONE = {"expiry": {"kill-fencer"}}
 
 def covered_faults(fence: str) -> dict[str, float]:
     """Return the longest duration of each kind of fault that is injected for a fence."""
-    column = list(FENCES).index(fence)
-    return {kind: row[column] for kind, row in COVERAGE.items() if row[column] != NEVER}
+    is_supervised = FENCES[fence].is_supervised
+    column = list(FENCES).index(FENCES[fence].setting if is_supervised else fence)
+    longest = {kind: row[column] for kind, row in COVERAGE.items()} | (SUPERVISED if is_supervised else {})
+    return {kind: seconds for kind, seconds in longest.items() if seconds != NEVER}

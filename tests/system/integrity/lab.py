@@ -13,10 +13,11 @@ import time
 import traceback
 from pathlib import Path
 
-from cluster import HOSTS, Cluster
+from cluster import HOSTS, Cluster, Host
 from faults import Faults, Step, plan_bursts
 from fences import FENCES, covered_faults
 from storage import DiskStorage, ImageStorage, IscsiStorage, Storage
+from supervised import SupervisedHost
 from system import LOGS, LabError, log, run, spawn
 
 RETRIES = 8  # of a kind of fault that has not taken effect by the end
@@ -71,7 +72,8 @@ def run_faults(cluster: Cluster, fence: str, seed: int, seconds: float) -> None:
 
 def record_state(cluster: Cluster) -> None:
     """Log what helps to explain a run that cannot continue."""
-    commands = [host.tool("status") for host in cluster.hosts] + [["ps", "-eLo", "pid,stat,wchan:30,args"]]
+    commands: list[list[object]] = [[*host.enter(), *host.tool("status")] for host in cluster.hosts if host.is_up]
+    commands.append(["ps", "-eLo", "pid,stat,wchan:30,args"])
     for command in commands:
         spawn("state", "timeout", "--signal", "KILL", 10, *command).wait()
 
@@ -110,7 +112,8 @@ def main() -> None:
     cluster = storage = None
     try:
         storage = create_storage(fence, directory, Path(settings["iscsistart"]))
-        cluster = Cluster(fence, seed, Path(settings["build"]), Path(settings["load"]), storage)
+        cluster = Cluster(fence, seed, Path(settings["build"]), Path(settings["load"]), directory / "installed",
+                          storage, SupervisedHost if FENCES[fence].is_supervised else Host)
         run_lab(cluster, fence, seed, settings["seconds"])
         log("finished")
     except Exception as error:
@@ -119,6 +122,10 @@ def main() -> None:
             record_state(cluster)
     finally:
         copy_logs(directory)
+        # The FUSE connections and the cgroups of a container would outlast the namespaces.
+        for host in cluster.hosts if cluster and cluster.fence.is_supervised else []:
+            if host.is_up:
+                host.power_off()
         if isinstance(storage, ImageStorage):
             storage.detach_all()
 

@@ -6,7 +6,8 @@
  *
  * Runs four workloads, each in a process of its own: buffered and direct I/O on the device RAW
  * from OFFSET on, and files with fsync on the devices EXT4 and XFS. A regular file in place of
- * a device is attached to a loop device first. After SIGTERM a workload continues for up to
+ * a device is attached to a loop device first. EXT4 and XFS can also be mount points, and "-"
+ * omits the workloads of an operand. After SIGTERM a workload continues for up to
  * LINGER_MS and then exits without a final fsync. The program exits when a workload does.
  *
  * Every operation is appended to HISTORY; checker.py describes the format.
@@ -42,6 +43,7 @@ enum workload { BUFFERED, DIRECT, EXT4, XFS, WORKLOADS };
 static const char *const workload_names[] = {"buffered", "direct", "ext4", "xfs"};
 
 static enum workload workload;
+static const char *mount_point; /* Is NULL unless another program mounts the filesystem. */
 static int history_fd;
 static int direct_fd; /* This is the device of raw_fd, opened with O_DIRECT. */
 /* This bit mask marks the blocks written since the last fdatasync(). */
@@ -243,6 +245,10 @@ static bool open_device(const char *device)
 
 	if (stat(device, &st) != 0)
 		return false;
+	if (S_ISDIR(st.st_mode)) {
+		mount_point = device;
+		return chdir(mount_point) == 0;
+	}
 	if (S_ISREG(st.st_mode))
 		device = attach_loop(device);
 	if (!is_raw())
@@ -266,7 +272,9 @@ static int run_workload(const char *device, unsigned pause_ms, uint64_t linger_n
 			return 1;
 	while (!sigterm_ns || now_ns() < sigterm_ns + linger_ns) {
 		unsigned block = (unsigned)random() % BLOCKS;
-		bool ok = read_block(block);
+		/* A server looks its paths up again, so an unmount leads it to the local disk.
+		 */
+		bool ok = (!mount_point || chdir(mount_point) == 0) && read_block(block);
 
 		/* Pause before the write, so that a path fault usually catches a write. */
 		usleep((useconds_t)random() % (2000 * pause_ms + 1));
@@ -292,16 +300,19 @@ int main(int argc, char **argv)
 	linger_ns = strtoull(argv[5], NULL, 10) * MS_NS;
 	signal(SIGTERM, note_sigterm);
 	for (workload = BUFFERED; workload < WORKLOADS; workload++) {
-		pid_t pid = fork();
+		const char *operand = argv[is_raw() ? 7 : 6 + workload];
+		pid_t pid;
 
+		if (!strcmp(operand, "-"))
+			continue;
+		pid = fork();
 		if (pid < 0)
 			err(2, "cannot fork");
 		if (pid > 0)
 			continue;
 		srandom((unsigned)atoi(argv[3]) * WORKLOADS + workload);
 		raw_offset = atoll(argv[6]) + (workload == DIRECT ? DIRECT_OFFSET : 0);
-		return run_workload(argv[is_raw() ? 7 : 6 + workload], (unsigned)atoi(argv[4]),
-				    linger_ns);
+		return run_workload(operand, (unsigned)atoi(argv[4]), linger_ns);
 	}
 	return wait(&status) > 0 && WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 }
