@@ -31,7 +31,10 @@ static int run_epoch(const char *device, const char *work, const char *stop)
 
 	if (rf_watch_begin(&watch, device, request.devices_bytes) || system(work))
 		return 2;
+	/* A stop can be requested again, which must change nothing. */
 	unheld = rf_watch_filesystems(&watch);
+	if (rf_watch_filesystems(&watch) != unheld)
+		return 2;
 	printf("unheld=%d\n", unheld);
 	if (unheld)
 		(void)rf_writeback_run(&request, text);

@@ -15,6 +15,7 @@
 struct rf_sync_state {
 	char name[32];                       /* The kernel name of the device being written. */
 	char error[RF_WRITEBACK_TEXT_BYTES]; /* The first failure, or "". */
+	dev_t held; /* The device of a keeper's filesystem, which the parent sets; or 0. */
 	bool is_done;
 };
 

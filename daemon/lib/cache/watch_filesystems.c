@@ -107,18 +107,33 @@ static bool is_permanent_device(const struct rf_stack_device *d)
 		 rf_block_matches(d->block, "dm/uuid", RF_GATE_UUID_PREFIX "*")));
 }
 
+/* Two keepers of one filesystem would take each other for users, and never release it. */
+static bool has_keeper(const struct rf_sync_workers *keepers, dev_t device)
+{
+	for (size_t i = 0; i < keepers->count; i++)
+		if (keepers->worker[i].state->held == device &&
+		    !keepers->worker[i].state->is_done)
+			return true;
+	return false;
+}
+
 static int start_keeper(const struct rf_stack_device *device, void *search)
 {
 	struct filesystem_search *s = search;
+	struct rf_sync_workers *keepers = &s->watch->keepers;
+	int rc;
 
-	if (!rf_filesystem_exists(&s->scan.mounts, device))
+	if (!rf_filesystem_exists(&s->scan.mounts, device) ||
+	    has_keeper(keepers, device->number))
 		return 0;
 	s->unheld++;
+	if (!is_permanent_device(device))
+		return 0;
 	s->device = device;
-	return is_permanent_device(device)
-		       ? rf_sync_workers_add(&s->watch->keepers, keep_filesystem, s,
-					     device->path)
-		       : 0;
+	rc = rf_sync_workers_add(keepers, keep_filesystem, s, device->path);
+	if (!rc)
+		keepers->worker[keepers->count - 1].state->held = device->number;
+	return rc;
 }
 
 int rf_watch_filesystems(struct rf_write_watch *watch)
