@@ -4,8 +4,12 @@
 # are thawed, and which users are found.
 . "$(dirname "$0")/../lib/lab.sh"
 
+lab_require_root
+lab_require_programs unshare
+# A namespace that another test creates would copy the mounts, and keep their filesystems in use.
+[ -n "${STACK_ALONE-}" ] || STACK_ALONE=1 exec unshare --mount "$0" "$@"
 lab_require_built rf-stack
-disks_begin mkfs.ext4 mkfs.xfs unshare fallocate fsfreeze addpart mkswap
+disks_begin mkfs.ext4 mkfs.xfs fallocate fsfreeze addpart mkswap
 stack=$LAB_BIN/rf-stack
 cd "$LAB" || exit
 mkdir thin mnt inner
@@ -103,7 +107,7 @@ if swapon "$device"; then
 	expect_exit 0 swapoff "$device"
 	expect "swap space is named" [ "$left" = "the swap space on ${device##*/}" ]
 fi
-sleep infinity <"$device" &
+sleep infinity 3<"$device" &
 reader=$!
 sleep infinity 3<>"$device" 4<>"$device" &
 writer=$!
@@ -116,6 +120,11 @@ expect_output "/$writer/$(cut -d ' ' -f 22 "/proc/$writer/stat") process $writer
 expect_output " process $reader .sleep. reads\$"
 kill "$writer"
 must 30 "the device is unused" "$stack" leftover "$device"
+
+say "A loop device is found even if it cannot be queried."
+lab_attach_loop "$device"
+expect_exit 1 unshare --mount sh -c 'mount --bind /dev/null "$1" && exec "$0" leftover "$device"' "$stack" "$LAB_LOOP"
+expect_output "^device ${LAB_LOOP##*/}\$"
 
 say "A removed device has no users."
 expect_exit 0 "$stack" leftover "$LAB/missing"

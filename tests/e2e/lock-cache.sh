@@ -67,19 +67,15 @@ say "The same holds for a loop device on the LUN, even if another namespace has 
 upper=() holders=()
 for node in 1 2; do
 	upper[node]=$(unshare --mount losetup --find --show --offset 1M "${lun[node]}")
-	lab_exclude_udev "${upper[node]}"
-	sleep infinity <"${upper[node]}" &
-	holders+=($!)
-	LAB_PIDS+=($!)
-	must 30 "the loop device is open" test "/proc/$!/fd/0" -ef "${upper[node]}"
+	exec {fd}<"${upper[node]}"
+	holders+=("$fd")
 	losetup --detach "${upper[node]}" # This takes effect at the last close.
 done
 for value in first second; do
 	expect_exit 0 tool 1 lock pool0 data "${put[@]}" "${upper[1]}" $value
 	expect_value 2 "${upper[2]}" $value
 done
-kill "${holders[@]}"
-wait "${holders[@]}"
+for fd in "${holders[@]}"; do exec {fd}<&-; done
 
 say "A child writes after the command has exited."
 mkfifo "$LAB/go"
@@ -160,7 +156,9 @@ lab_path_stall 1
 client_kill a
 tool 2 lock -w 0.3 pool0 data true && was_free=yes
 lab_status_is 1 '.processes[0] | .state == "writes-back" and .command == "ringfence-cache"' && was_named=yes
+"$LAB_BIN/rf-stack" leftover "${lun[1]}" && was_searched=yes
 lab_path_resume 1
+expect "the search for users ends while the LUN hangs" [ -n "${was_searched-}" ]
 expect "the status names the delay" [ -n "${was_named-}" ]
 expect "the lock is held during the writeback" [ -z "${was_free-}" ]
 expect_value 2 "${lun[2]}" killed

@@ -50,21 +50,25 @@ bool rf_loop_device_is_on(const struct rf_loop_device *l, const struct rf_mounts
 }
 
 /*
- * Returns true if a backing file may be a device node. sysfs shows the path relative to its
- * mount if that was detached (d_path() in fs/d_path.c), as happens to /dev when a mount
- * namespace ends. RESOLVE_CACHED keeps the lookup from blocking (openat2(2)).
+ * Returns true if a backing file may be a device node, and stores the number of a node that is
+ * visible. sysfs shows the path relative to its mount if that was detached (d_path() in
+ * fs/d_path.c), as happens to /dev when a mount namespace ends. RESOLVE_CACHED keeps the lookup
+ * from blocking (openat2(2)).
  */
-static bool may_be_device_node(const char *file)
+static bool may_be_device_node(const char *file, dev_t *number)
 {
 	const struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_CACHED};
 	const int fd = (int)syscall(SYS_openat2, AT_FDCWD, file, &how, sizeof(how));
 	struct statx st = {0};
 
 	if (fd < 0)
-		return !fnmatch("/dev/*", file, 0) || !fnmatch("/mapper/*", file, 0) ||
-		       !fnmatch("/*", file, FNM_PATHNAME) || !fnmatch("* (deleted)", file, 0);
+		return (!fnmatch("/dev/*", file, 0) && fnmatch("/dev/shm/*", file, 0)) ||
+		       !fnmatch("/mapper/*", file, 0) || !fnmatch("/*", file, FNM_PATHNAME) ||
+		       !fnmatch("* (deleted)", file, 0);
 	statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE, &st);
 	close(fd);
+	if (S_ISBLK(st.stx_mode))
+		*number = makedev(st.stx_rdev_major, st.stx_rdev_minor);
 	return !S_ISREG(st.stx_mode);
 }
 
@@ -75,11 +79,12 @@ static int add_loop_device(struct rf_loop_devices *loops, const char *name,
 {
 	struct rf_loop_device *l;
 	struct rf_block disk;
+	dev_t lower = 0; /* This guess remains if the loop device answers no query. */
 	char file[PATH_MAX];
 
 	if (!rf_sysfs_read_line(file, sizeof(file), "/sys/block/%s/loop/backing_file", name))
 		return errno == EMFILE || errno == ENFILE || errno == ENOMEM ? -errno : 0;
-	if ((!mounts && !may_be_device_node(file)) ||
+	if ((!may_be_device_node(file, &lower) && !mounts) ||
 	    rf_block_find_by_name(&disk, "/sys", name) || rf_block_matches(&disk, "size", "0"))
 		return 0;
 	l = reallocarray(loops->loop, loops->count + 1, sizeof(*l));
@@ -89,6 +94,7 @@ static int add_loop_device(struct rf_loop_devices *loops, const char *name,
 	l += loops->count;
 	*l = (struct rf_loop_device){.number = rf_block_number(&disk),
 				     .file = strdup(file),
+				     .lower = lower,
 				     .is_on_fuse = mounts && has_path_on(file, mounts, 0)};
 	snprintf(l->path, sizeof(l->path), "/dev/%.20s", name);
 	loops->count += !!l->file;
