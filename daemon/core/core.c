@@ -102,6 +102,10 @@ static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 		if (v)
 			rf_stop_on_event(c, v, e);
 		break;
+	case RF_EV_DEVICES_WORK:
+		if (v)
+			rf_stop_on_working_devices(c, v);
+		break;
 	case RF_EV_ADMIN:
 		rf_admin_on_command(c, find_volume(c, e->admin.volume), e);
 		break;

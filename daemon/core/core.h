@@ -162,7 +162,9 @@ enum rf_event_kind {
 	RF_EV_OBSTACLE,   /* The status report of this node or of a peer has changed. */
 	RF_EV_STOP,       /* The stop that RF_DO_STOP has requested continues or has ended. */
 	RF_EV_PLACEMENT,  /* The services of a volume now suit a node better or worse. */
-	RF_EV_LAST = RF_EV_PLACEMENT,
+	/* The data devices of `stop.volume` have answered while a renewal is overdue. */
+	RF_EV_DEVICES_WORK,
+	RF_EV_LAST = RF_EV_DEVICES_WORK,
 };
 
 enum rf_admin {
@@ -661,6 +663,7 @@ struct rf_core_volume {
 	const uint8_t *reported; /* For each node ID, the value of the last RF_EV_OBSTACLE. */
 	const uint8_t *cost;     /* For each node ID, the value of the last RF_EV_PLACEMENT. */
 	bool has_no_device;      /* The node does not campaign because of RF_IMPAIRED_DEVICE. */
+	bool has_no_disks;       /* RF_IMPAIRED_DISKS is present. */
 	/* Why this leader keeps the volume, and the impairment to which that applies. */
 	enum rf_policy_verdict verdict;
 	enum rf_impairment_kind impairment;

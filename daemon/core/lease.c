@@ -33,6 +33,17 @@ bool rf_lease_is_unenforced(const struct volume *v)
 	return rf_fence_has(get_fence_kind(v), RF_CAP_ADVISORY);
 }
 
+bool rf_lease_ends_writes(const struct volume *v)
+{
+	return rf_fence_ends_writes_at_expiry(get_fence_kind(v));
+}
+
+bool rf_lease_is_kept(const struct volume *v)
+{
+	return RF_RULE(LEASE_KEPT,
+		       v->is_own_lease && rf_fence_has(get_fence_kind(v), RF_CAP_ABORTS));
+}
+
 bool rf_lease_covers_stop(const struct volume *v)
 {
 	return v->role == RF_ROLE_CLOSING && v->lease.covers_stop && v->leadership.is_slot_open;
@@ -338,8 +349,7 @@ void rf_lease_advance(struct rf_core *c, struct volume *v)
 					     postponed for a page cache flush. */
 		return;
 	}
-	if (RF_RULE(LEASE_KEPT,
-		    v->is_own_lease && rf_fence_has(get_fence_kind(v), RF_CAP_ABORTS)))
+	if (rf_lease_is_kept(v))
 		return;
 	if (c->now < l->deadline_ns) {
 		/*
@@ -356,6 +366,9 @@ void rf_lease_advance(struct rf_core *c, struct volume *v)
 		l->hold_logged = true;
 		rf_emit_own_decision(c, v, RF_DECISION_LEASE_HELD, c->now - l->deadline_ns, 0);
 	}
+	/* The storage admits the writeback until the next leader fences this node. */
+	if (rf_stop_needs_no_disks(v) && !rf_lease_ends_writes(v))
+		return;
 	if (RF_RULE(EXPIRE, c->now - l->deadline_ns >= get_hold_ns(c, v)))
 		rf_leadership_lose(c, v, RF_CAUSE_EXPIRED, 0);
 }

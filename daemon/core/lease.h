@@ -66,6 +66,10 @@ bool rf_lease_is_renewed(const struct volume *v);
  * Return true if the volume has no fence that would reject a write after the lease has expired.
  */
 bool rf_lease_is_unenforced(const struct volume *v);
+/* Return true if this node cannot or must not write to the volume after the lease deadline. */
+bool rf_lease_ends_writes(const struct volume *v);
+/* Return true for a host lease that does not expire (rule LEASE_KEPT). */
+bool rf_lease_is_kept(const struct volume *v);
 
 /*
  * Return the start of the last renewal, or 0. Reads that were submitted at or after that time

@@ -25,7 +25,8 @@ static void scan_volume_timeouts(const struct rf_core *c, const struct volume *v
 		v->leadership.stage_ns + 2 * c->lease_ns,
 		/* These deadlines apply while this node is the leader or is stepping down. */
 		v->lease.deadline_ns, v->lease.deadline_ns + c->hold_ns, v->flush.retry_ns,
-		v->closing.retry_ns, v->closing.since_ns + c->grace_ns};
+		rf_stop_get_lapse_ns(c, v), v->closing.retry_ns,
+		v->closing.since_ns + c->grace_ns};
 
 	for (uint32_t i = 0; i < sizeof(times) / sizeof(times[0]); i++)
 		take_earlier_time(c, at, times[i]);

@@ -241,7 +241,8 @@ static void give_up_volume(struct rf_core *c, struct volume *v, uint32_t to)
 				     c->impaired.alive);
 	}
 	rf_emit_own_decision(c, v, RF_DECISION_IMPAIRED, v->policy.kind, to);
-	if (is_storage_fault(v->policy.kind))
+	if (is_storage_fault(v->policy.kind) &&
+	    !(v->policy.kind == RF_IMPAIRED_DISKS && rf_stop_has_working_devices(c, v)))
 		rf_leadership_lose(c, v, cause, to);
 	else
 		rf_stop_begin(c, v, cause, to);
@@ -268,7 +269,8 @@ void rf_policy_advance(struct rf_core *c, struct volume *v)
 		enum rf_policy_verdict verdict = RF_POLICY_UNIMPAIRED;
 
 		/* Only a loss of storage interrupts an orderly stop. */
-		if (!v->stop.cause || is_storage_fault(kind))
+		if (!v->stop.cause || (is_storage_fault(kind) && !(kind == RF_IMPAIRED_DISKS &&
+								   rf_stop_needs_no_disks(v))))
 			verdict = evaluate_impairment(c, v, kind, &to);
 		if (verdict <= v->policy.verdict)
 			continue;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Delays the voluntary end of a leadership until the daemon has stopped the programs and has
- * written the caches back (rule STOP_FIRST).
+ * Delays the end of a leadership until the daemon has stopped the programs and has written the
+ * caches back (rules STOP_FIRST and STOP_LAPSE).
  *
  * The node keeps its role meanwhile. It renews and announces its lease like any other leader,
  * and every event that ends a leadership at once also ends this one. The stop therefore needs
@@ -28,8 +28,8 @@ static bool has_lost_pool(const struct rf_core *c, const struct volume *v)
 }
 
 /*
- * Return true if this node cannot write its caches back (rule STOP_SKIP). The loss of the
- * quorum disks needs no test for a volume, because it ends the lease. The host of a pool keeps
+ * Return true if this node cannot write its caches back (rule STOP_SKIP). lease.c and
+ * policy.c handle a volume that has lost its quorum disks. The host of a pool keeps
  * its lease, so a stop that has begun outlasts a stall as it does the loss of the data paths.
  */
 static bool has_lost_storage(const struct rf_core *c, const struct volume *v)
@@ -50,6 +50,38 @@ static bool is_target_usable(const struct rf_core *c, const struct volume *v, ui
 	       rf_obstacles[rf_core_obstacle(c, v->number, to)].effect <= RF_EFFECT_LAST_RESORT;
 }
 
+bool rf_stop_has_working_devices(const struct rf_core *c, const struct volume *v)
+{
+	return RF_RULE(STOP_LAPSE, v->stop.devices_ns && !v->impaired.no_device_ns &&
+					   c->now - v->stop.devices_ns <= c->suspect_ns);
+}
+
+static void note_lapse(const struct rf_core *c, struct volume *v)
+{
+	if (v->stop.cause && rf_stop_has_working_devices(c, v))
+		v->stop.lapsing_deadline_ns = v->lease.deadline_ns;
+}
+
+void rf_stop_on_working_devices(const struct rf_core *c, struct volume *v)
+{
+	if (v->role != RF_ROLE_RECONCILING && v->role != RF_ROLE_ACTIVE)
+		return;
+	v->stop.devices_ns = c->now;
+	note_lapse(c, v);
+}
+
+bool rf_stop_needs_no_disks(const struct volume *v)
+{
+	return v->stop.cause && v->stop.lapsing_deadline_ns == v->lease.deadline_ns;
+}
+
+uint64_t rf_stop_get_lapse_ns(const struct rf_core *c, const struct volume *v)
+{
+	return rf_lease_ends_writes(v)
+		       ? v->lease.deadline_ns - rf_timing_stop_reserve_ns(&c->super.timing)
+		       : v->lease.deadline_ns + c->hold_ns;
+}
+
 void rf_stop_begin(struct rf_core *c, struct volume *v, enum rf_cause cause, uint32_t to)
 {
 	const bool has_work = v->role == RF_ROLE_RECONCILING || v->role == RF_ROLE_ACTIVE;
@@ -65,7 +97,9 @@ void rf_stop_begin(struct rf_core *c, struct volume *v, enum rf_cause cause, uin
 				.handover_to = to,
 				.was_target_usable = is_target_usable(c, v, to),
 				.since_ns = c->now,
-				.progress_ns = c->now};
+				.progress_ns = c->now,
+				.devices_ns = v->stop.devices_ns};
+	note_lapse(c, v);
 	rf_emit_own_decision(c, v, RF_DECISION_STOPPING, cause, to);
 	rf_emit(c, RF_DO_STOP)->stop =
 		(struct rf_stop_request){v->number, cause, v->leadership.epoch};
@@ -102,8 +136,18 @@ void rf_stop_on_closing(struct volume *v)
 	v->stop = (struct stop){0};
 }
 
+/* Begin the stop of a leader that cannot renew its lease but can write (rule STOP_LAPSE). */
+static void stop_before_expiry(struct rf_core *c, struct volume *v)
+{
+	if (rf_stop_has_working_devices(c, v) && !rf_lease_is_kept(v) &&
+	    c->now >= rf_stop_get_lapse_ns(c, v) &&
+	    (!rf_lease_ends_writes(v) || c->now < v->lease.deadline_ns))
+		rf_stop_begin(c, v, RF_CAUSE_EXPIRED, 0);
+}
+
 void rf_stop_advance(struct rf_core *c, struct volume *v)
 {
+	stop_before_expiry(c, v);
 	if (!v->stop.cause || !rf_owns_epoch(v))
 		return;
 	if (!has_lost_storage(c, v) &&

@@ -104,6 +104,7 @@ void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_vol
 		.can = v->local.can,
 		.fenced_below = rf_fenced_below(v),
 		.is_removing_key = rf_eviction_removes_key(c, v),
+		.has_no_disks = c->impaired.no_disks_ns,
 		.stop_cause = v->stop.cause,
 		.handed_to = v->role == RF_ROLE_CLOSING ? v->closing.handover_to
 							: v->stop.handover_to,

@@ -43,6 +43,11 @@ bool rf_fence_has(uint32_t kind, uint32_t caps)
 	return get_fence_kind(kind)->caps & caps;
 }
 
+bool rf_fence_ends_writes_at_expiry(uint32_t kind)
+{
+	return rf_fence_has(kind, RF_CAP_MAPS_DEVICE) || !rf_fence_has(kind, RF_CAP_ABORTS);
+}
+
 bool rf_fencer_has(uint32_t can, uint32_t caps)
 {
 	return rf_fence_has(rf_fence_kind_from_can(can), caps);

@@ -61,6 +61,8 @@ enum rf_fence_cap {
 
 /* Return true if the RF_FENCED_* value `kind` has at least one of the capabilities `caps`. */
 bool rf_fence_has(uint32_t kind, uint32_t caps);
+/* Returns false if only the next leader ends the writes of a leader whose lease has expired. */
+bool rf_fence_ends_writes_at_expiry(uint32_t kind);
 /*
  * Return true if a fencer process has at least one of the capabilities `caps`. `can` holds the
  * RF_FENCE_CAN_* and RF_FENCE_AT_* flags that the fencer reported.

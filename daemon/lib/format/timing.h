@@ -48,6 +48,12 @@ enum rf_profile {
  */
 #define RF_STOP_MAX_MS 90000u
 
+/* Returns the last part of a lease, which is kept for an orderly stop (rule STOP_LAPSE). */
+static inline uint64_t rf_timing_stop_reserve_ns(const struct rf_timing *timing)
+{
+	return timing->lease_ms * RF_MS_NS / 3;
+}
+
 struct rf_timing_profile {
 	const char *name;
 	struct rf_timing timing;

@@ -188,6 +188,7 @@ struct fault_mix {
 	/* In an orderly stop, the programs and then the writeback need up to this long. */
 	uint64_t programs_stop_ns, writeback_ns;
 	uint32_t writeback_hang_ppm;
+	bool probes_devices; /* The data devices answer while a renewal is overdue. */
 	/* Leaderships end only voluntarily. Hosts, disks and the network always work. */
 	bool is_fault_free;
 	/* This is the fence of a pool, or DIRECT_OFF if the area is not a pool. */

@@ -444,6 +444,7 @@ void host_event(struct sim *w, struct host *h, struct rf_event *e)
 		return;
 	}
 	oracle_stepped(w, h);
+	stop_probe_devices(w, h);
 	if (w->pool)
 		pool_follow_lease(w, h);
 	if (h->halted) {

@@ -224,6 +224,7 @@
 	x(STOLEN) \
 	x(STOP_BOUND) \
 	x(STOP_FIRST) \
+	x(STOP_LAPSE) \
 	x(STOP_RENEWS) \
 	x(STOP_SKIP) \
 	x(STOP_TARGET) \

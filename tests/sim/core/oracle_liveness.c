@@ -152,6 +152,13 @@ static void audit_duplicate_nodes(struct sim *w, struct host *h)
 		report_violation(w, "live", "two incarnations of n%u go on", h->id);
 }
 
+/* Only a fence at the storage lets a stop continue without a lease (rule STOP_LAPSE). */
+static bool may_outlast_lease(const struct sim *w, const struct rf_core_volume *v)
+{
+	return w->mix.probes_devices && v->stop_cause && v->can & RF_FENCE_CAN_EVICT &&
+	       !(v->can & RF_FENCE_CAN_DEADLINE);
+}
+
 static void audit_lease(struct sim *w, struct host *h)
 {
 	uint64_t hold = w->super.timing.hold_ms * RF_MS_NS + heartbeats_ns(w, 2);
@@ -165,7 +172,8 @@ static void audit_lease(struct sim *w, struct host *h)
 		return;
 	for (uint32_t i = 0; i < w->super.volumes; i++) {
 		rf_core_volume(rf_node_core(h->node), i, &v);
-		if (v.role == RF_ROLE_ACTIVE && v.lease_ns + hold < host_clock(w, h))
+		if (v.role == RF_ROLE_ACTIVE && v.lease_ns + hold < host_clock(w, h) &&
+		    !may_outlast_lease(w, &v))
 			report_violation(w, "live",
 					 "n%u still leads vol=%u, its lease ended long ago",
 					 h->id, i);
@@ -182,7 +190,7 @@ static uint64_t superseding_epoch(struct sim *w, const struct host *h, uint32_t 
 		return 0;
 	rf_core_volume(rf_node_core(h->node), volume, &mine);
 	rf_core_volume(rf_node_core(last->node), volume, &its);
-	return its.epoch > mine.epoch ? its.epoch : 0;
+	return its.epoch > mine.epoch && !may_outlast_lease(w, &mine) ? its.epoch : 0;
 }
 
 /*

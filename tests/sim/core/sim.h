@@ -189,6 +189,7 @@ struct work {
 	uint64_t programs_end; /* The programs stop at this simulator time. */
 	uint64_t writeback_ns; /* The rest of the writeback takes this long. */
 	uint64_t reported_ns;  /* Host clock at the start of the stop or at its last report. */
+	uint64_t probed_at;    /* The data devices were last probed at this simulator time. */
 };
 
 struct gate {          /* Models the gate of one volume on one host. */
@@ -570,6 +571,8 @@ void operator_format(struct sim *w);
 void stop_on_work(struct host *h, uint32_t volume, uint64_t epoch);
 void stop_start(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch);
 void stop_allow_writeback(struct sim *w, struct host *h, uint32_t volume);
+/* Probes the data devices of each volume whose renewal is overdue, as the daemon does. */
+void stop_probe_devices(struct sim *w, struct host *h);
 void stop_event(struct sim *w, struct host *h, const struct sim_event *e);
 
 /* faults.c */

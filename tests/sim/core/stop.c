@@ -10,6 +10,8 @@
 
 #define REPORT_EVERY_NS (1000 * RF_MS_NS)
 #define PAGE_WRITE_NS 10000u
+/* An EV_STOP with this serial number is the answer to a probe. */
+#define PROBE_SERIAL 0u
 
 void stop_on_work(struct host *h, uint32_t volume, uint64_t epoch)
 {
@@ -82,12 +84,36 @@ static void report_stop(struct sim *w, struct host *h, uint32_t volume, bool is_
 	host_event(w, h, &e);
 }
 
+void stop_probe_devices(struct sim *w, struct host *h)
+{
+	const struct rf_timing *t = &w->super.timing;
+
+	for (uint32_t i = 0; w->mix.probes_devices && i < w->super.volumes; i++) {
+		struct gate *g = &h->gate[i];
+		struct rf_core_volume v;
+
+		rf_core_volume(rf_node_core(h->node), i, &v);
+		if (v.role != RF_ROLE_ACTIVE ||
+		    w->now < g->work.probed_at + t->heartbeat_ms * RF_MS_NS / 2 ||
+		    (!v.has_no_disks &&
+		     host_clock(w, h) + 2 * rf_timing_stop_reserve_ns(t) < v.lease_ns))
+			continue;
+		g->work.probed_at = w->now;
+		schedule_event(w, w->now + RF_MS_NS, EV_STOP, h->index, i, 0, PROBE_SERIAL);
+	}
+}
+
 void stop_event(struct sim *w, struct host *h, const struct sim_event *e)
 {
 	struct work *k = &h->gate[e->a].work;
 	uint64_t step_ns = w->super.timing.heartbeat_ms * RF_MS_NS;
 	bool has_progress = true;
 
+	if (e->c == PROBE_SERIAL) {
+		host_event(w, h,
+			   &(struct rf_event){.kind = RF_EV_DEVICES_WORK, .stop.volume = e->a});
+		return;
+	}
 	if (!k->is_stopping || k->epoch != e->b || k->serial != e->c)
 		return;
 	if (w->phase != PHASE_FAULTS) {

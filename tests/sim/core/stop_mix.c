@@ -25,6 +25,7 @@ void fault_mix_draw_stops(struct fault_mix *a, uint64_t seed)
 	fault_mix_draw(a, seed, bases[rng_below(&r, sizeof(bases) / sizeof(*bases))]);
 	add_slow_stops(a, &r);
 	a->weight[F_STOP_REQUEST]++;
+	a->probes_devices = seed % 2;
 	if (rng_below(&r, 4))
 		return;
 	a->writeback_hang_ppm = 100000;

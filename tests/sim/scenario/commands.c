@@ -555,6 +555,7 @@ static void cmd_stops(struct script *s)
 	s->w->mix.programs_stop_ns = option_time(s, "programs", 0);
 	s->w->mix.writeback_ns = option_time(s, "writeback", 0);
 	s->w->mix.writeback_hang_ppm = option_number(s, "hangs", 0) ? 1000000 : 0;
+	s->w->mix.probes_devices = option_number(s, "probes", 0);
 }
 
 /*
