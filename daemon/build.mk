@@ -13,7 +13,7 @@ $(eval $(call rf_archive,librf-shared,\
 
 # tests/sim/daemon loads the same objects under a simulated kernel.
 RF_DAEMON_SOURCES := $(call rf_sources,daemon $(addprefix daemon/,\
-	control faults health hooks io locks metrics migrate net node reload restart roles state stop storage watchdog))
+	control faults guard health hooks io locks metrics migrate net node reload restart roles state stop storage watchdog))
 
 $(eval $(call rf_program,ringfenced,$(RF_DAEMON_SOURCES),librf-core $(RF_LIB),liburing libsodium inih))
 

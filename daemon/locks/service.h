@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "arbiter.h"
-#include "guard.h"
+#include "daemon/guard/guard.h"
 #include "locks.h"
 
 struct rf_guards {

@@ -40,11 +40,12 @@ _TABLE: list[tuple[str, str]] = [
     # One feature each
     ("daemon/faults", "node lib/cache lib/status"),
     ("daemon/watchdog", "node lib/status"),
+    ("daemon/guard", "lib/format service/stop"),
     ("daemon/hooks", "faults service/stop"),
     ("daemon/storage", "node control"),
     ("daemon/state", "control hooks"),
     ("daemon/stop", "control hooks"),
-    ("daemon/locks", "faults control"),
+    ("daemon/locks", "faults control guard"),
     ("daemon/metrics", "storage state watchdog locks"),
     ("daemon/restart", "state watchdog locks"),
     ("daemon/reload", "storage restart"),

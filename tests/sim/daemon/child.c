@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "daemon/locks/guard.h"
+#include "daemon/guard/guard.h"
 #include "entry.h"
 #include "daemon/hooks/protocol.h"
 #include "tests/sim/core/pool.h"

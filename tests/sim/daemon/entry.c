@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "entry.h"
-#include "daemon/locks/guard.h"
+#include "daemon/guard/guard.h"
 #include "daemon/locks/locks.h"
 #include "ringfence/control.h"
 
