@@ -14,6 +14,7 @@
 
 #include "daemon/faults/path_monitor.h"
 #include "daemon/faults/reports.h"
+#include "daemon/guard/link.h"
 #include "daemon/roles/roles.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/sysfs.h"
@@ -503,6 +504,7 @@ int rf_daemon_start(struct daemon *d, const char *config_path, const char *socke
 {
 	static struct rf_metrics metrics;
 	static struct rf_watchdog_policy policy;
+	static struct rf_guard_forker guard_forker;
 	struct iovec memory[RF_AREAS_MAX];
 	char err[512];
 	uint64_t salt;
@@ -512,6 +514,7 @@ int rf_daemon_start(struct daemon *d, const char *config_path, const char *socke
 	d->after_step = rf_role_notify;
 	d->metrics = &metrics;
 	d->watchdog = &policy;
+	d->guard_forker = &guard_forker;
 	rf_host_name_read(d->host);
 	read_boot_id(d->boot_id);
 	d->has_units = !strcmp(socket, RF_CTL_PATH) && !access(RF_SYSTEMD_SOCKET, F_OK);

@@ -59,10 +59,15 @@ struct rf_guard_request {
 	char device[RF_DEVICES_MAX][RF_GUARD_PATH_BYTES];
 };
 
+enum rf_guard_packet : uint32_t {
+	RF_GUARD_RESULT,
+	RF_GUARD_GREETING, /* The packet only shows that the guard runs. */
+};
+
 struct rf_guard_reply {
-	uint32_t is_greeting; /* The packet only shows that the guard runs. */
-	uint32_t error;       /* 0, or EBUSY, EREMOTEIO or ENOTSUP for a failed step. */
-	uint32_t pid; /* The guard in a greeting, and a process of the job after EBUSY. */
+	enum rf_guard_packet kind;
+	uint32_t error; /* 0, or EBUSY, EREMOTEIO or ENOTSUP for a failed step. */
+	uint32_t pid;   /* The guard in a greeting, and a process of the job after EBUSY. */
 	char text[RF_CTL_TEXT_BYTES];
 };
 

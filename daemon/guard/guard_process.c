@@ -71,7 +71,8 @@ static void set_session_byte(const struct guard *g, short type)
 
 static void send_greeting(const struct guard *g)
 {
-	const struct rf_guard_reply greeting = {.is_greeting = true, .pid = (uint32_t)getpid()};
+	const struct rf_guard_reply greeting = {.kind = RF_GUARD_GREETING,
+						.pid = (uint32_t)getpid()};
 
 	rf_packet_try_send(g->daemon, &greeting, sizeof(greeting));
 }

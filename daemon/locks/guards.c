@@ -5,11 +5,9 @@
  * failure of a guard can release a lock.
  */
 #include <errno.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "daemon/lib/format/timing.h"
@@ -17,13 +15,6 @@
 #include "ringfence/error.h"
 #include "ringfence/rule.h"
 #include "service.h"
-
-#define RETRY_NS (100 * RF_MS_NS)
-/* The helper that forks the guards is replaced if a guard has not started after this time. */
-#define START_NS (5000 * RF_MS_NS)
-/* A guard is replaced after this many checks without a heartbeat. Time would also count a pause
- * of the host. */
-#define SILENT_CHECKS_MAX (10 * RF_GUARD_HEARTBEAT_S * 1000 * RF_MS_NS / RETRY_NS)
 
 static_assert(RF_GUARD_PATH_BYTES >= RF_CONFIG_PATH_BYTES, "a request holds each path");
 
@@ -42,12 +33,12 @@ static void schedule_guard_check(struct rf_locks *l)
 {
 	if (!l->guards.timer.at_ns)
 		rf_loop_set_timer(l->area->daemon->loop, &l->guards.timer,
-				  rf_loop_clock_ns() + RETRY_NS);
+				  rf_loop_clock_ns() + RF_GUARD_CHECK_NS);
 }
 
 static void retry_later(struct rf_locks *l, struct rf_guard *g)
 {
-	g->retry_ns = rf_loop_clock_ns() + RETRY_NS;
+	g->retry_ns = rf_loop_clock_ns() + RF_GUARD_CHECK_NS;
 	schedule_guard_check(l);
 }
 
@@ -91,15 +82,13 @@ static void finish_job_request(struct rf_locks *l, uint32_t client, int error, i
 
 static void disconnect_guard(struct rf_locks *l, struct rf_guard *g)
 {
-	if (g->fd < 0)
+	if (g->link.fd < 0)
 		return;
-	epoll_ctl(l->guards.epoll, EPOLL_CTL_DEL, g->fd, NULL);
-	close(g->fd);
+	rf_guard_link_close(&g->link, l->guards.epoll);
 	if (g->client && g->is_job_request)
 		finish_job_request(l, g->client - 1, EBUSY, -1,
 				   "The process " RF_GUARD_NAME " has exited. Try again.");
-	g->fd = -1;
-	g->pid = g->work = g->client = g->silent_checks = 0;
+	g->client = 0;
 	if (!g->is_closing)
 		set_guard_busy(l, g, false);
 }
@@ -116,13 +105,13 @@ static void finish_lock_work(struct rf_locks *l, struct rf_guard *g, uint32_t cl
 	if (!r->error)
 		return;
 	log_guard_failure(l, g, r->text);
-	l->counters.failures += !(g->work & RF_GUARD_SETTLE);
-	g->is_error_seen = g->work & RF_GUARD_SETTLE && r->error == EREMOTEIO;
+	l->counters.failures += !(g->link.work & RF_GUARD_SETTLE);
+	g->is_error_seen = g->link.work & RF_GUARD_SETTLE && r->error == EREMOTEIO;
 	rf_control_send_row(c, client, &row, sizeof(row));
 	rf_control_finish_request(
 		c, client, RF_EXIT_IO, "%s%s%s", r->text,
 		r->error == EREMOTEIO ? " Check the device and its paths." : "",
-		g->work & RF_GUARD_SETTLE ? " Buffered writes may be lost." : "");
+		g->link.work & RF_GUARD_SETTLE ? " Buffered writes may be lost." : "");
 }
 
 /* The kernel discards a page whose write has failed, so the next attempt can succeed. */
@@ -132,7 +121,7 @@ static void finish_closing_work(struct rf_locks *l, struct rf_guard *g,
 	if (*r->text)
 		log_guard_failure(l, g, r->text);
 	g->is_error_seen = r->error == EREMOTEIO;
-	g->closing_done |= r->error ? 0 : g->work;
+	g->closing_done |= r->error ? 0 : g->link.work;
 	if (!r->error)
 		rf_control_wake(l->area->daemon->control);
 }
@@ -140,16 +129,9 @@ static void finish_closing_work(struct rf_locks *l, struct rf_guard *g,
 static void on_guard_reply(struct rf_locks *l, struct rf_guard *g,
 			   const struct rf_guard_reply *r, int fd)
 {
-	g->silent_checks = 0;
-	if (r->is_greeting) {
-		if (g->is_new && !g->pid)
-			l->guards.ordered_ns = 0;
-		g->pid = r->pid;
-		return;
-	}
-	if (r->error == ENOTSUP && g->is_new && !g->pid)
+	if (r->error == ENOTSUP && g->link.is_new && !g->link.pid)
 		log_guard_failure(l, g, r->text);
-	if (g->work & RF_GUARD_CHECK_JOB)
+	if (g->link.work & RF_GUARD_CHECK_JOB)
 		g->job_pid = r->pid;
 	if (g->client && g->is_job_request) {
 		g->is_error_seen = r->error == EREMOTEIO;
@@ -163,22 +145,22 @@ static void on_guard_reply(struct rf_locks *l, struct rf_guard *g,
 	if (r->error == EBUSY || (r->error && g->is_closing))
 		retry_later(l, g);
 	set_guard_busy(l, g, g->is_closing && r->error && r->error != EBUSY);
-	g->work = g->client = 0;
+	g->link.work = g->client = 0;
 	rf_locks_wake(l);
 }
 
 static void read_guard_replies(struct rf_locks *l, struct rf_guard *g)
 {
 	struct rf_guard_reply r;
-	ssize_t bytes;
-	int fd;
+	int fd, rc;
 
-	while ((bytes = rf_packet_try_receive(g->fd, &r, sizeof(r), &fd, 1)) == sizeof(r)) {
+	while ((rc = rf_guard_link_receive(&g->link, l->area->daemon->guard_forker, &r, &fd)) >
+	       0) {
 		on_guard_reply(l, g, &r, fd);
 		if (fd >= 0)
 			close(fd);
 	}
-	if (bytes < 0 && errno == EAGAIN)
+	if (!rc)
 		return;
 	log_guard_failure(l, g,
 			  "The process " RF_GUARD_NAME " has exited, and must be replaced.");
@@ -211,9 +193,8 @@ static int connect_guard(struct rf_locks *l, struct rf_guard *g)
 				  rf_owners_has_locks(l->arbiter.owners, slot, true),
 		.lease_ms = l->area->area.super.timing.lease_ms,
 		.has_byte = s->has_byte};
-	struct epoll_event e = {.events = EPOLLIN, .data.u32 = slot};
 	bool is_new;
-	int fd;
+	int rc;
 
 	if (l->guards.epoll < 0) {
 		l->guards.epoll = epoll_create1(EPOLL_CLOEXEC);
@@ -223,20 +204,14 @@ static int connect_guard(struct rf_locks *l, struct rf_guard *g)
 	}
 	snprintf(id.pool, sizeof(id.pool), "%s", l->name);
 	snprintf(id.socket, sizeof(id.socket), "%s", l->area->daemon->socket);
-	fd = rf_guard_connect(&l->guards.forker, &id, &is_new);
-	if (fd < 0)
-		return fd;
-	if (epoll_ctl(l->guards.epoll, EPOLL_CTL_ADD, fd, &e)) {
-		close(fd);
-		return -ENOMEM;
-	}
-	g->fd = fd;
-	g->is_new = is_new;
+	rc = rf_guard_link_open(&g->link, l->area->daemon->guard_forker, &id, l->guards.epoll,
+				slot);
+	if (rc)
+		return rc;
+	is_new = g->link.is_new;
 	/* A replacement starts with an error that no client has received (rule LOCK_WRITEBACK).
 	 */
 	g->is_error_seen &= !is_new;
-	if (is_new && !l->guards.ordered_ns)
-		l->guards.ordered_ns = rf_loop_clock_ns();
 	if (is_new && id.is_replacement && !g->was_replaced)
 		rf_log(RF_LOG_WARNING,
 		       "pool %s: Process %u gets a new " RF_GUARD_NAME
@@ -264,7 +239,7 @@ static int send_guard_request(const struct rf_locks *l, const struct rf_guard *g
 	q.devices = v->devices;
 	for (uint32_t i = 0; i < v->devices; i++)
 		strcpy(q.device[i], rf_config_device(&l->area->daemon->config, v, i));
-	return rf_packet_send(g->fd, &q,
+	return rf_packet_send(g->link.fd, &q,
 			      offsetof(typeof(q), device) + q.devices * sizeof(*q.device), &fd,
 			      fd >= 0);
 }
@@ -276,12 +251,12 @@ static bool start_guard_work(struct rf_locks *l, struct rf_guard *g, uint32_t wo
 	char text[RF_CTL_TEXT_BYTES];
 	int rc;
 
-	if (g->work || rf_loop_clock_ns() < g->retry_ns)
+	if (g->link.work || rf_loop_clock_ns() < g->retry_ns)
 		return false;
-	rc = (g->fd < 0 ? connect_guard(l, g) : 0)
+	rc = (g->link.fd < 0 ? connect_guard(l, g) : 0)
 		     ?: send_guard_request(l, g, work, was_killed, fd);
 	if (!rc) {
-		g->work = work;
+		g->link.work = work;
 		g->is_error_seen = g->is_job_request = false;
 		set_guard_busy(l, g, true);
 		schedule_guard_check(l);
@@ -302,7 +277,7 @@ void rf_guards_check(struct rf_locks *l)
 	     g++) {
 		const struct rf_lock_session *s = get_guard_session(l, g);
 
-		if (s->id && s->flags && g->fd < 0 && !g->is_closing)
+		if (s->id && s->flags && g->link.fd < 0 && !g->is_closing)
 			start_guard_work(l, g,
 					 s->flags & RF_SESSION_BUFFERED ? RF_GUARD_WATCH
 									: RF_GUARD_CHECK_JOB,
@@ -310,34 +285,18 @@ void rf_guards_check(struct rf_locks *l)
 		if (rf_loop_clock_ns() < g->retry_ns)
 			schedule_guard_check(l);
 	}
-	if (l->guards.ordered_ns && rf_loop_clock_ns() - l->guards.ordered_ns >= START_NS) {
-		if (l->guards.forker.pid > 0)
-			kill(l->guards.forker.pid, SIGKILL);
-		l->guards.ordered_ns = 0;
-	}
-	if (l->guards.ordered_ns)
+	if (rf_guard_forker_check(l->area->daemon->guard_forker))
 		schedule_guard_check(l);
 }
 
-/*
- * Kills a guard that has no heartbeat, so that a new one repeats its work. A guard of an
- * earlier daemon may never have greeted, but the socket names the process that listens
- * (unix(7)).
- */
+/* Kills a guard that has no heartbeat, so that a new one repeats its work. */
 static void replace_hung_guard(struct rf_locks *l, struct rf_guard *g)
 {
-	struct ucred peer = {.pid = (pid_t)g->pid};
-
-	if (!g->is_new)
-		getsockopt(g->fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)});
 	rf_log(RF_LOG_WARNING,
 	       "pool %s: The process " RF_GUARD_NAME
 	       " of process %u does not run, and is replaced.",
 	       l->name, get_guard_session(l, g)->pid);
-	g->silent_checks = 0;
-	if (peer.pid > 0) {
-		kill(peer.pid, SIGKILL);
-	} else {
+	if (!rf_guard_link_kill(&g->link)) {
 		disconnect_guard(l, g);
 		retry_later(l, g);
 		rf_locks_wake(l);
@@ -351,9 +310,9 @@ static void on_guard_timer(struct rf_timer *timer, uint64_t now_ns)
 	(void)now_ns;
 	for (struct rf_guard *g = l->guards.guard; g < l->guards.guard + RF_CONTROL_SLOTS;
 	     g++) {
-		if (!g->work)
+		if (!g->link.work)
 			continue;
-		if (++g->silent_checks >= SILENT_CHECKS_MAX)
+		if (rf_guard_link_is_hung(&g->link))
 			replace_hung_guard(l, g);
 		schedule_guard_check(l);
 	}
@@ -366,7 +325,7 @@ void rf_guards_init(struct rf_locks *l)
 	l->guards.op = (struct rf_op){.done = on_guards_readable, .owner = l};
 	l->guards.timer = (struct rf_timer){.fire = on_guard_timer, .owner = l};
 	for (uint32_t i = 0; i < RF_CONTROL_SLOTS; i++)
-		l->guards.guard[i].fd = -1;
+		l->guards.guard[i].link.fd = -1;
 }
 
 static struct rf_guard *find_guard(struct rf_locks *l, uint64_t session)
@@ -484,9 +443,9 @@ void rf_guards_close(struct rf_locks *l, uint32_t slot)
 	const bool has_job = s->flags & RF_SESSION_JOB;
 
 	s->flags = 0;
-	if (g->fd >= 0 || (has_job && !connect_guard(l, g)))
+	if (g->link.fd >= 0 || (has_job && !connect_guard(l, g)))
 		send_guard_request(l, g, RF_GUARD_EXIT, false, -1);
 	disconnect_guard(l, g);
 	set_guard_busy(l, g, false);
-	*g = (struct rf_guard){.fd = -1};
+	*g = (struct rf_guard){.link.fd = -1};
 }

@@ -6,15 +6,13 @@
 #include <string.h>
 
 #include "arbiter.h"
-#include "daemon/guard/guard.h"
+#include "daemon/guard/link.h"
 #include "locks.h"
 
 struct rf_guards {
 	/* The daemon's view of the guard of each session, by its slot. */
 	struct rf_guard {
-		int fd;        /* The connection, or -1. */
-		uint32_t pid;  /* The guard's process; 0 = unknown. */
-		uint32_t work; /* The RF_GUARD_* flags of the pending request; 0 = none. */
+		struct rf_guard_link link;
 		uint32_t
 			client; /* The connection that awaits that request, plus 1; 0 = none. */
 		uint32_t job_pid; /* A process of the job at the last check; 0 = none. */
@@ -22,17 +20,10 @@ struct rf_guards {
 				     begun. */
 		uint32_t closing_done; /* The steps of that work that have succeeded. */
 		bool is_error_seen, has_logged, was_replaced;
-		uint32_t silent_checks; /* Counts the checks since its last packet, while it has
-					   work. */
-		bool is_job_request;    /* The client has sent JOB instead of LOCK. */
-		bool is_new;            /* The forker was asked for this guard. */
-		uint64_t busy_ns;       /* The first attempt of unfinished work; 0 = none. */
-		uint64_t retry_ns;      /* The earliest time of the next request. */
+		bool is_job_request; /* The client has sent JOB instead of LOCK. */
+		uint64_t busy_ns;    /* The first attempt of unfinished work; 0 = none. */
+		uint64_t retry_ns;   /* The earliest time of the next request. */
 	} guard[RF_CONTROL_SLOTS];
-	struct rf_helper forker;
-	/* The first order to the forker since a new guard greeted; 0 = none. It outlives its
-	 * session. */
-	uint64_t ordered_ns;
 	int epoll; /* Covers all connections, or is -1 before the first. */
 	struct rf_op op;
 	struct rf_timer timer;

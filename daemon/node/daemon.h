@@ -295,6 +295,7 @@ struct daemon {
 	/* This array has one element per configured volume. */
 	struct rf_next_leader_watch *next_leader;
 	struct rf_volume_stop *stop; /* One element for each configured volume. */
+	struct rf_guard_forker *guard_forker;
 	struct rf_failover *failover;
 	struct rf_metrics *metrics;
 	struct rf_watchdog_policy *watchdog;

@@ -298,7 +298,7 @@ int days_helper(struct rf_helper *h, const char *name, void (*work)(void *arg, i
 		return -EAGAIN;
 	snprintf(c->name, sizeof(c->name), "%s", name);
 	if (!strcmp(name, RF_GUARD_NAME)) {
-		const struct rf_guard_reply greeting = {.is_greeting = true,
+		const struct rf_guard_reply greeting = {.kind = RF_GUARD_GREETING,
 							.pid = (uint32_t)c->pid};
 
 		c->orphan = true;
