@@ -9,7 +9,7 @@
 #include "daemon/node/handover.h"
 #include "daemon/node/request_clock.h"
 #include "move.h"
-#include "sequence.h"
+#include "stop.h"
 
 /* Holds the request that was last forwarded for each volume, with its unread reply. */
 static struct forwarded_move {
@@ -65,12 +65,14 @@ uint32_t rf_move_serve(struct daemon *d, uint32_t volume, const struct rf_ctl_re
 	if (v.own_epoch == q->epoch ||
 	    rf_stop_get_result(d, volume, q->epoch, text) != RF_EXIT_CANNOT_TELL)
 		return serve_move_as_owner(d, volume, q->epoch, q->node, text);
-	if (f->epoch != q->epoch && v.epoch != q->epoch)
+	if (f->epoch != q->epoch && v.epoch != q->epoch && v.prev_epoch != q->epoch)
 		return rf_errmsg(
 			text, RF_CTL_TEXT_BYTES, RF_EXIT_CANNOT_TELL,
 			"The leader has changed, and the result of its stop is unknown.");
 	if (f->epoch != q->epoch)
-		*f = (struct forwarded_move){.epoch = q->epoch, .owner = v.owner};
+		*f = (struct forwarded_move){.epoch = q->epoch,
+					     .owner = v.epoch == q->epoch ? v.owner
+									  : v.prev_owner};
 	/* Each reply is used once, so that a later command does not get an old refusal. */
 	if (f->has_reply && f->code != RF_EXIT_TIMED_OUT) {
 		f->has_reply = false;
