@@ -14,7 +14,7 @@
 #include "daemon/node/pause.h"
 #include "daemon/reload/reload.h"
 #include "daemon/state/leader_state.h"
-#include "daemon/stop/sequence.h"
+#include "daemon/stop/daemon_side.h"
 #include "daemon/state/service_requests.h"
 #include "daemon/stop/move.h"
 #include "daemon/health/supervision.h"

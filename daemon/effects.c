@@ -24,7 +24,7 @@
 #include "daemon/state/leader_state.h"
 #include "daemon/state/service_records.h"
 #include "daemon/watchdog/policy.h"
-#include "daemon/stop/sequence.h"
+#include "daemon/stop/daemon_side.h"
 #include "daemon/health/supervision.h"
 #include "ringfenced.h"
 #include "fencer_respawn.h"
@@ -142,7 +142,7 @@ static int effect_cancel_work(void *ctx, const struct rf_effect *e)
 	if (volume == UINT32_MAX)
 		return -ENOENT;
 	m = &d->volume_state[volume];
-	rf_stop_end(d, volume);
+	rf_stop_on_cancel(d, volume, e->cancel.epoch);
 	m->cancel_epoch = e->cancel.epoch;
 	m->control_quiet = m->hooks_quiet = false;
 	rf_control_cancel(d->control, volume, e->cancel.epoch);
@@ -158,7 +158,19 @@ static void effect_begin_stop(void *ctx, const struct rf_stop_request *request)
 		return;
 	rf_failover_on_stop(p->daemon, volume);
 	rf_supervision_on_role_change(p->daemon, volume);
-	rf_stop_start(p->daemon, volume, request->epoch);
+	rf_stop_on_request(p->daemon, volume, request);
+}
+
+int rf_effects_run_hook(struct daemon *d, uint32_t volume, const struct rf_effect *e)
+{
+	if (rf_leader_state_sync_hooks(d, volume) != 0)
+		/*
+		 * Do not run the hook if its input could not be sent to the hook runner
+		 * process. The input is the application state and the list of unfinished work
+		 * that are stored for the volume.
+		 */
+		return -EAGAIN;
+	return rf_hook_dispatch_leadership(d, volume, e, 0);
 }
 
 static int effect_run_hook(void *ctx, const struct rf_effect *e)
@@ -169,18 +181,12 @@ static int effect_run_hook(void *ctx, const struct rf_effect *e)
 
 	if (volume == UINT32_MAX)
 		return -ENOENT;
-	if (e->hook.hook == RF_HOOK_RECONCILE) {
-		rf_leader_state_load(d, volume, e->hook.epoch);
-		rf_service_records_on_loaded(d, volume);
-	}
-	if (rf_leader_state_sync_hooks(d, volume) != 0)
-		/*
-		 * Do not run the hook if its input could not be sent to the hook runner
-		 * process. The input is the application state and the list of unfinished work
-		 * that are stored for the volume.
-		 */
-		return -EAGAIN;
-	return rf_hook_dispatch_leadership(d, volume, e);
+	if (e->hook.hook != RF_HOOK_RECONCILE)
+		return rf_effects_run_hook(d, volume, e);
+	rf_leader_state_load(d, volume, e->hook.epoch);
+	rf_service_records_on_loaded(d, volume);
+	rf_stop_on_reconcile(d, volume, e);
+	return 0;
 }
 
 void rf_effects_send_message(struct area_state *p, const uint8_t *message, size_t bytes)

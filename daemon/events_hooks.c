@@ -8,7 +8,7 @@
 #include "daemon/lib/log/log.h"
 #include "daemon/metrics/counters.h"
 #include "daemon/state/leader_state.h"
-#include "daemon/stop/sequence.h"
+#include "daemon/stop/stop.h"
 #include "ringfenced.h"
 
 static void dispatch_quiet_if_done(struct daemon *d, uint32_t volume)
@@ -33,8 +33,7 @@ static void on_hook_done(void *owner, uint32_t volume, uint32_t hook, uint64_t e
 	rf_metrics_on_hook(&d->metrics->volume[volume], rf_hook_event_name(hook), status);
 	if (hook == RF_HOOK_EVENT_HEALTH)
 		rf_failover_on_service_check(d, volume, epoch, status);
-	if (hook == RF_HOOK_EVENT_PRE_DEMOTE)
-		rf_stop_on_hook_done(d, volume, epoch, status);
+	rf_stop_on_hook_done(d, volume, hook, epoch, status);
 	if (hook > RF_HOOK_LAST) {
 		rf_hook_on_pre_campaign_done(d, volume, hook, status);
 		return;
@@ -90,7 +89,6 @@ static void on_hook_runner_restart(void *owner)
 
 	rf_log(RF_LOG_WARNING, "hook-runner: The hook runner exited and was restarted. "
 			       "Interrupted hooks will run again.");
-	rf_stop_on_runner_restart(d);
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		d->volume_state[i].state->needs_hook_update = true;
 		rf_leader_state_sync_hooks(d, i);
@@ -101,6 +99,5 @@ const struct rf_hooks_ops rf_events_hooks_ops = {.on_done = on_hook_done,
 						 .on_quiet = on_hooks_quiet,
 						 .on_line = rf_hook_log_output,
 						 .on_health = on_health_result,
-						 .on_stop_report = rf_stop_on_report,
 						 .on_runner_exit = on_hook_runner_exit,
 						 .on_runner_restart = on_hook_runner_restart};

@@ -40,6 +40,7 @@
 #include "daemon/reload/peer_names.h"
 #include "daemon/reload/reload.h"
 #include "daemon/restart/restart.h"
+#include "daemon/stop/stop.h"
 #include "daemon/watchdog/policy.h"
 #include "ringfenced.h"
 #include "fencer_respawn.h"
@@ -59,7 +60,7 @@
 #define IOPRIO_BEST_EFFORT (2 << IOPRIO_CLASS_SHIFT | 4)
 #define SHUTDOWN_POLL_NS 200000000u
 #define LOG_FLUSH_TIMEOUT_NS 1000000000u
-#define BASE_FILES 41u
+#define BASE_FILES 44u
 
 static struct daemon the_daemon;
 static struct {
@@ -396,13 +397,13 @@ static void set_realtime_priority(struct daemon *d)
 }
 
 /*
- * Raises RLIMIT_NOFILE and returns an exit code. The daemon needs its fixed descriptors and two
- * for each disk and fencer, because an old one stays open while it is replaced. The remaining
- * descriptors are for clients of the control socket.
+ * Raises RLIMIT_NOFILE and returns an exit code. The daemon needs its fixed descriptors, one
+ * for each guard, and two for each disk and fencer, because an old one stays open while it is
+ * replaced. The remaining descriptors are for clients of the control socket.
  */
 static int raise_file_limit(const struct daemon *d)
 {
-	unsigned need = BASE_FILES + 3 * d->config.volumes;
+	unsigned need = BASE_FILES + 4 * d->config.volumes;
 	char err[256];
 
 	for (uint32_t i = 0; i < d->config.areas; i++)
@@ -540,6 +541,7 @@ static void save_host_state(struct daemon *d)
  */
 static void stop_subsystems(struct daemon *d)
 {
+	rf_stop_close(d);
 	rf_fencers_stop(d);
 	rf_control_close(d->control);
 	rf_hooks_stop(d->hooks);

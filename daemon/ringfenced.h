@@ -57,6 +57,8 @@ void rf_fencer_poll_on_reply(struct daemon *daemon, uint32_t volume,
  * other actions.
  */
 void rf_effects_get_ops(struct area_state *area_state, struct rf_effect_ops *ops);
+/* Submits a leadership hook with its input. Returns 0 or -errno. */
+int rf_effects_run_hook(struct daemon *daemon, uint32_t volume, const struct rf_effect *e);
 /* Encrypts a message and sends it to all nodes of the area. */
 void rf_effects_send_message(struct area_state *area_state, const uint8_t *message,
 			     size_t bytes);

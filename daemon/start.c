@@ -37,7 +37,7 @@
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"
 #include "daemon/service/systemd_bus.h"
-#include "daemon/stop/sequence.h"
+#include "daemon/stop/daemon_side.h"
 #include "daemon/health/supervision.h"
 #include "ringfenced.h"
 #include "fencer_respawn.h"
@@ -371,6 +371,7 @@ static int start_hooks(struct daemon *d)
 
 	ops.ctx = d;
 	rf_hooks_set_pools(&d->config);
+	rf_hooks_set_socket(d->socket);
 	rc = rf_hooks_start(&d->hooks, &d->config.hooks, &ops, err, sizeof(err));
 	if (!rc && rf_hooks_enable_restart(d->hooks, d->config.volumes) != 0)
 		return rf_log_fatal_errno(
@@ -388,10 +389,11 @@ static int start_helpers(struct daemon *d, const char *config_path)
 	if (!code)
 		code = rf_restart_begin(d);
 	if (!code && !d->leaving &&
-	    (rf_reopen_start(d) != 0 || rf_volume_wait_start(d) != 0 ||
-	     rf_host_monitor_start(d) != 0 || rf_path_monitor_start(d) != 0 ||
-	     rf_reports_create(d) != 0 || rf_reload_start(d, config_path) != 0 ||
-	     rf_peer_names_start(d) != 0 || rf_network_probe_start(d) != 0))
+	    (rf_guard_ensure_forker(&d->guard_forker->helper) != 0 || rf_reopen_start(d) != 0 ||
+	     rf_volume_wait_start(d) != 0 || rf_host_monitor_start(d) != 0 ||
+	     rf_path_monitor_start(d) != 0 || rf_reports_create(d) != 0 ||
+	     rf_reload_start(d, config_path) != 0 || rf_peer_names_start(d) != 0 ||
+	     rf_network_probe_start(d) != 0))
 		code = rf_log_fatal(RF_EXIT_AGAIN,
 				    "Failed to fork the daemon's helper processes. Check the "
 				    "memory and process limits of the service.");
@@ -555,6 +557,8 @@ int rf_daemon_start(struct daemon *d, const char *config_path, const char *socke
 		code = open_net(d);
 	if (!code)
 		code = open_control(d, socket);
+	if (!code && rf_stop_attach(d, rf_effects_run_hook) != 0)
+		code = rf_log_fatal(RF_EXIT_AGAIN, NO_MEMORY_TEXT);
 	/* The watchdog is opened last, so that a failed start does not leave it armed. */
 	if (!code)
 		code = rf_watchdog_start(d);

@@ -83,6 +83,10 @@ void rf_faults_format_wait_reason(char *text, size_t bytes, const struct daemon 
 			 d->socket);
 		return;
 	}
+	if (w.reason == RF_WAIT_ABSTAINS && *m->leftover) {
+		snprintf(text, bytes, "%.190s", m->leftover);
+		return;
+	}
 	if (w.reason == RF_WAIT_ABSTAINS && m->device_missing[0]) {
 		snprintf(text, bytes, "waiting for storage: %.170s", m->device_missing);
 		return;
@@ -279,6 +283,16 @@ static void describe_unsafe_fence(struct rf_fault_report *r, const struct volume
 			 ? "Until this is fixed, this node does not campaign for leadership."
 			 : "Until this is fixed, a stale write can reach the "
 			   "volume after a failover.");
+}
+
+static bool has_leftover(const struct volume_state *m)
+{
+	return *m->leftover;
+}
+
+static void describe_leftover(struct rf_fault_report *r, const struct volume_state *m)
+{
+	snprintf(r->text, sizeof(r->text), "%s", m->leftover);
 }
 
 static bool has_unaccepted_key_loss(const struct volume_state *m)
@@ -571,6 +585,7 @@ static const struct fault_detector {
 	[RF_FAULT_TAKEOVER] = {NULL, rf_is_takeover_failing, rf_describe_failing_takeover},
 	[RF_FAULT_QUORUM_DISK] = {is_quorum_disk_failing, NULL, describe_quorum_disk},
 	[RF_FAULT_UNSAFE_FENCE] = {NULL, is_fence_unsafe, describe_unsafe_fence},
+	[RF_FAULT_LEFTOVER] = {NULL, has_leftover, describe_leftover},
 	[RF_FAULT_UNDRAINED] = {NULL, NULL, describe_data_device},
 	[RF_FAULT_SERVICE_CHECK] = {NULL, is_service_check_failing, describe_service_check},
 	[RF_FAULT_HOST_CHECK] = {NULL, NULL, describe_host_check},

@@ -1,23 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Declares the guard, a process that does the blocking work for one session of a pool. It drops
- * and writes back the page cache, and follows the control group of `ringfence lock`.
+ * Declares the guard, a process that keeps the record of one epoch of a volume, or of one
+ * session of a pool, and does its blocking work. The record consists of the control groups of
+ * the jobs (lib/sys/job_record.h), the stack of devices with its mounts and maps
+ * (lib/cache/stack.h), and the descriptors that receive each write error (lib/cache/watch.h).
  *
- * A guard outlives the daemon, because only its open descriptors keep the write errors of the
- * session. The next daemon, which may be of another release, connects to it in the directory
+ * A guard outlives the daemon, because only those descriptors keep the write errors. The state
+ * holder and the next daemon, which may be of another release, connect to it in the directory
  * SOCKET.guards. The packets therefore keep their layouts.
  */
-#ifndef RF_DAEMON_LOCKS_GUARD_H
-#define RF_DAEMON_LOCKS_GUARD_H
+#ifndef RF_DAEMON_GUARD_GUARD_H
+#define RF_DAEMON_GUARD_GUARD_H
 
+#include <limits.h>
 #include <sys/un.h>
 
 #include "daemon/lib/cache/watch.h"
 #include "daemon/lib/sys/helper.h"
-#include "daemon/lib/sys/process_tree.h"
+#include "daemon/lib/sys/job_record.h"
+#include "daemon/service/stop/units.h"
 #include "ringfence/control.h"
 
 #define RF_GUARD_NAME "ringfence-cache"
+#define RF_GUARD_REPLACED_TEXT                                                        \
+	"The process " RF_GUARD_NAME " was replaced, so a write error may have gone " \
+	"unnoticed."
 #define RF_GUARD_PATH_BYTES 256u
 /* A guard repeats its greeting at this interval while it works on a request. */
 #define RF_GUARD_HEARTBEAT_S 1
@@ -30,7 +37,9 @@ struct rf_guard_identity {
 	/* An earlier guard of the session is lost, and with it any write error that it has
 	 * received. */
 	bool is_replacement;
-	char pool[RF_NAME_BYTES];
+	bool is_epoch; /* The guard serves the epochs of the volume or host lease `name`. */
+	bool is_fresh; /* A guard that still has the address must not be used. */
+	char name[RF_NAME_BYTES]; /* The pool or the volume. */
 	char socket[sizeof(((struct sockaddr_un *)0)->sun_path)];
 };
 
@@ -50,6 +59,48 @@ struct rf_guard_identity {
 /* The last write error has reached its addressee. Until then, the guard repeats it. */
 #define RF_GUARD_ERROR_SEEN 0x2000u
 
+/* Marks a struct rf_guard_epoch_request. Its steps run in this order, with WATCH as the third.
+ */
+#define RF_GUARD_EPOCH 0x80000000u
+#define RF_GUARD_END_EPOCH 0x10000u /* Close the devices, and let the units start again. */
+#define RF_GUARD_THAW 0x20000u
+#define RF_GUARD_PREPARE_STOP 0x40000u /* Hold the units and the filesystems. */
+#define RF_GUARD_STOP_UNITS 0x80000u
+#define RF_GUARD_WRITE_BACK 0x100000u    /* Write back, and unmount the services. */
+#define RF_GUARD_FIND_LEFTOVER 0x200000u /* Fail with EBUSY, and name what is left. */
+/* The guard serves these two requests even during another one, and sends no result. */
+#define RF_GUARD_KILL 0x400000u  /* Kill all jobs and units now. */
+#define RF_GUARD_PROBE 0x800000u /* Read each device. */
+/* These flags describe the epoch. */
+#define RF_GUARD_WAS_WATCHED 0x1000000u /* A guard has completed RF_GUARD_WATCH for it. */
+#define RF_GUARD_HAS_UNITS 0x2000000u
+#define RF_GUARD_USES_SERVER 0x4000000u
+#define RF_GUARD_OWNS_DEVICES 0x8000000u /* The users of the devices belong to the epoch. */
+#define RF_GUARD_ALLOWS_OPENERS 0x10000000u
+
+struct rf_guard_epoch_request {
+	uint32_t flags;
+	uint32_t stall_ms; /* The writeback fails after this time without progress. */
+	uint64_t epoch;
+	uint64_t lease_ms;
+	/* These times are on CLOCK_BOOTTIME. No program of the epoch writes before the first.
+	 */
+	uint64_t first_write_ns;
+	uint64_t kill_ns; /* The units are killed; 0 = each has its own stop timeout. */
+	/*
+	 * The sizes of two argz(3) vectors, after which the packet ends. The first lists the
+	 * devices, or with RF_GUARD_USES_SERVER the quorum disks. The second lists the gates.
+	 */
+	uint32_t devices_bytes, gates_bytes;
+	char paths[2 * RF_DEVICES_MAX * RF_GUARD_PATH_BYTES];
+};
+
+static inline size_t rf_guard_epoch_request_bytes(const struct rf_guard_epoch_request *q)
+{
+	return offsetof(struct rf_guard_epoch_request, paths) + q->devices_bytes +
+	       q->gates_bytes;
+}
+
 /* The packet ends after the last path. START_JOB can carry the client's own control group. */
 struct rf_guard_request {
 	uint32_t flags;
@@ -61,7 +112,9 @@ struct rf_guard_request {
 
 enum rf_guard_packet : uint32_t {
 	RF_GUARD_RESULT,
-	RF_GUARD_GREETING, /* The packet only shows that the guard runs. */
+	RF_GUARD_GREETING,     /* The packet only shows that the guard runs. */
+	RF_GUARD_PROGRESS,     /* A stop advances, and the text names what it waits for. */
+	RF_GUARD_DEVICES_WORK, /* All devices have answered RF_GUARD_PROBE. */
 };
 
 struct rf_guard_reply {
@@ -73,8 +126,6 @@ struct rf_guard_reply {
 
 /* ---- guard_process.c ---- */
 
-/* Open SOCKET.guards with O_PATH. Returns a descriptor or -1. */
-int rf_guard_open_directory(const char *socket);
 /* Return the address of a session's guard, which is valid while `directory` is open. */
 struct sockaddr_un rf_guard_get_address(int directory, uint64_t session);
 /* Fork a guard for each identity that arrives on the socket. */
@@ -82,8 +133,10 @@ void rf_guard_serve_forks(void *unused, int socket);
 
 /* ---- guard_connect.c ---- */
 
+/* Start the helper that forks the guards, unless it runs. Returns 0 or -errno. */
+int rf_guard_ensure_forker(struct rf_helper *forker);
 /*
- * Return a nonblocking connection to the guard of a session, or -errno. If there is no guard,
+ * Return a nonblocking connection to a guard, or -errno. If there is no guard,
  * the helper `forker` starts one, and *is_new is set. The function does not block.
  */
 int rf_guard_connect(struct rf_helper *forker, const struct rf_guard_identity *identity,
@@ -92,13 +145,15 @@ int rf_guard_connect(struct rf_helper *forker, const struct rf_guard_identity *i
 /* ---- guard_job.c ---- */
 
 struct rf_guard_job {
-	int directory; /* SOCKET.guards, in which a link identifies the control group. */
-	uint64_t session;
+	int directory; /* SOCKET.guards, in which the link `record` identifies the group. */
+	char record[NAME_MAX + 1], group_name[NAME_MAX + 1];
 	int fd; /* The control group, or -1. */
 	struct rf_tree tree;
 	uint64_t kill_ns; /* The time at which SIGKILL follows a SIGTERM; 0 = none was sent. */
 };
 
+/* Describe the job of a pool's session, which may not exist yet. */
+void rf_guard_job_init(struct rf_guard_job *job, int directory, uint64_t session);
 /*
  * Create the control group below the group `parent`, or else below that of the process `pid`.
  * Returns a new descriptor of the group, or -errno.
@@ -112,6 +167,33 @@ bool rf_guard_job_is_supervised(const struct rf_guard_job *job);
  */
 void rf_guard_job_stop(struct rf_guard_job *job, bool is_urgent);
 void rf_guard_job_remove(struct rf_guard_job *job);
+/* Kill the jobs of a volume that have lost their supervisor, or all of them. */
+void rf_guard_jobs_kill(int directory, const char *volume, bool spares_supervised);
+/* Return false if no job of a volume has a process. Otherwise describe one in `text`. */
+bool rf_guard_jobs_find(int directory, const char *volume, char text[RF_CTL_TEXT_BYTES]);
+
+/* ---- guard_epoch.c ---- */
+
+struct rf_guard_epoch {
+	const char *volume;
+	int directory; /* SOCKET.guards. */
+	int reports;   /* A pipe that carries each struct rf_guard_reply to the first thread. */
+	uint64_t epoch; /* The epoch that the following members belong to; 0 = none. */
+	struct rf_write_watch watch;
+	struct rf_unit_stop units;
+	long long reported_ms;    /* The time of the last RF_GUARD_PROGRESS. */
+	_Atomic uint64_t kill_ns; /* The first thread writes this member. */
+	_Atomic bool is_probing;  /* A third thread runs, and owns `probe`. */
+	struct rf_guard_epoch_request probe;
+};
+
+/* Perform the steps of a request that can block. */
+void rf_guard_epoch_serve(struct rf_guard_epoch *epoch,
+			  const struct rf_guard_epoch_request *request,
+			  struct rf_guard_reply *reply);
+/* Begin a probe, unless the last one still waits for a device. */
+void rf_guard_epoch_probe(struct rf_guard_epoch *epoch,
+			  const struct rf_guard_epoch_request *request);
 
 /* ---- guard_luns.c ---- */
 

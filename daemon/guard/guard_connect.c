@@ -9,12 +9,12 @@
 
 static int connect_to_running_guard(const struct rf_guard_identity *id)
 {
-	const int directory = rf_guard_open_directory(id->socket);
+	const int directory = rf_job_open_directory(id->socket);
 	const struct sockaddr_un to = rf_guard_get_address(directory, id->session);
 	int fd, rc;
 
 	if (directory < 0)
-		return -errno;
+		return -errno; /* With ENOENT, no guard can have an address. */
 	fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	rc = fd < 0 || connect(fd, (const struct sockaddr *)&to, sizeof(to)) ? -errno : fd;
 	if (rc < 0 && fd >= 0)
@@ -24,7 +24,7 @@ static int connect_to_running_guard(const struct rf_guard_identity *id)
 }
 
 /* The daemon forks only this helper, because each fork delays the event loop. */
-static int ensure_forker(struct rf_helper *forker)
+int rf_guard_ensure_forker(struct rf_helper *forker)
 {
 	int rc;
 
@@ -32,7 +32,7 @@ static int ensure_forker(struct rf_helper *forker)
 		return 0;
 	if (forker->pid > 0)
 		close(forker->fd);
-	rc = rf_helper_start(forker, "ringfence-locks", rf_guard_serve_forks, NULL);
+	rc = rf_helper_start(forker, "ringfence-fork", rf_guard_serve_forks, NULL);
 	if (rc)
 		forker->pid = 0;
 	else
@@ -42,12 +42,12 @@ static int ensure_forker(struct rf_helper *forker)
 
 int rf_guard_connect(struct rf_helper *forker, const struct rf_guard_identity *id, bool *is_new)
 {
-	int rc = connect_to_running_guard(id), pair[2];
+	int rc = id->is_fresh ? -ENOENT : connect_to_running_guard(id), pair[2];
 
 	*is_new = rc == -ENOENT || rc == -ECONNREFUSED;
 	if (!*is_new)
 		return rc;
-	rc = ensure_forker(forker);
+	rc = rf_guard_ensure_forker(forker);
 	if (rc)
 		return rc;
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, pair))

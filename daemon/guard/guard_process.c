@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Runs the guard of a session, with and without a daemon. See guard.h. */
+/* Runs the guard of an epoch or a session, with and without a daemon. See guard.h. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <poll.h>
 #include <pthread.h>
+#include <sched.h>
 #include <semaphore.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "daemon/lib/format/timing.h"
@@ -25,6 +26,16 @@
 /* Without a daemon, an unsupervised job gets the least default of the isolation timeout. */
 #define ISOLATION_NS (30000 * RF_MS_NS)
 
+struct guard_request {
+	union {
+		uint32_t flags;
+		struct rf_guard_request session;
+		struct rf_guard_epoch_request epoch;
+	};
+	int fd; /* The descriptor that the request has carried, or -1. */
+};
+
+/* Most of this structure consists of buffers whose pages are never touched. */
 struct guard {
 	struct rf_guard_identity id;
 	struct sockaddr_un address;
@@ -33,22 +44,16 @@ struct guard {
 	uint64_t alone_ns; /* The time at which that connection was closed. */
 	int sessions;      /* The file RF_CTL_SESSIONS_SUFFIX, or -1. */
 	struct rf_guard_job job;
-	/* A second thread accesses the LUNs. Between the two semaphores, it owns the fields
-	 * below. */
-	sem_t has_work, has_result;
+	int reports[2];  /* The pipe on which the other threads pass packets to this one. */
+	bool is_busy;    /* The second thread owns `work`, `luns` and most of `epoch`. */
+	bool is_awaited; /* The present daemon has sent `work`. */
+	int group;       /* The descriptor that the result of `work` carries, or -1. */
+	bool has_next;   /* `next` waits for the end of `work`. */
+	struct guard_request *work, *next, *received, buffer[3];
+	sem_t has_work;
 	struct rf_guard_luns luns;
-	struct rf_guard_request request;
-	struct rf_guard_reply reply;
+	struct rf_guard_epoch epoch;
 };
-
-int rf_guard_open_directory(const char *socket)
-{
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s.guards", socket);
-	mkdir(path, 0700);
-	return open(path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-}
 
 /* The real path can be too long for an address. */
 struct sockaddr_un rf_guard_get_address(int directory, uint64_t session)
@@ -77,66 +82,61 @@ static void send_greeting(const struct guard *g)
 	rf_packet_try_send(g->daemon, &greeting, sizeof(greeting));
 }
 
+static void drop_next_request(struct guard *g)
+{
+	if (g->has_next && g->next->fd >= 0)
+		close(g->next->fd);
+	g->has_next = false;
+}
+
 static void set_daemon(struct guard *g, int fd)
 {
 	if (g->daemon >= 0)
 		close(g->daemon);
 	g->daemon = fd;
 	g->alone_ns = rf_boot_ns();
+	g->is_awaited = false;
 	if (fd < 0)
 		return;
+	drop_next_request(g);
 	set_session_byte(g, F_UNLCK);
 	send_greeting(g);
 }
 
-/* Returns true if a new daemon has replaced the connection. */
-static bool accept_daemon(struct guard *g)
+static void accept_daemon(struct guard *g)
 {
 	/* cppcheck-suppress nullPointer ; accept(2) allows a NULL address. */
 	const int fd = accept4(g->listen, NULL, NULL, SOCK_CLOEXEC);
 
 	if (fd >= 0)
 		set_daemon(g, fd);
-	return fd >= 0;
 }
 
-static void *run_lun_thread(void *guard)
+static void *run_blocking_steps(void *guard)
 {
 	for (struct guard *g = guard;;) {
+		struct rf_guard_reply r = {};
+
 		if (sem_wait(&g->has_work))
 			continue;
-		if (!rf_guard_luns_serve(&g->luns, &g->request, g->reply.text))
-			g->reply.error = EREMOTEIO;
-		sem_post(&g->has_result);
+		if (g->id.is_epoch)
+			rf_guard_epoch_serve(&g->epoch, &g->work->epoch, &r);
+		else if (!rf_guard_luns_serve(&g->luns, &g->work->session, r.text))
+			r.error = EREMOTEIO;
+		(void)!write(g->reports[1], &r, sizeof(r));
 	}
 	return NULL;
 }
 
-/*
- * Has the LUN steps of the request performed, and shows each daemon meanwhile that the guard
- * runs. Returns false if the daemon that has sent the request was replaced.
- */
-static bool await_lun_thread(struct guard *g)
-{
-	bool is_same_daemon = true;
-
-	sem_post(&g->has_work);
-	for (;;) {
-		struct timespec until;
-
-		clock_gettime(CLOCK_MONOTONIC, &until);
-		until.tv_sec += RF_GUARD_HEARTBEAT_S;
-		if (!sem_clockwait(&g->has_result, CLOCK_MONOTONIC, &until))
-			return is_same_daemon;
-		is_same_daemon &= !accept_daemon(g);
-		send_greeting(g);
-	}
-}
-
+/* The address of an epoch may belong to the next guard by now, and is reused in any case. */
 [[noreturn]] static void exit_guard(struct guard *g)
 {
-	rf_guard_job_remove(&g->job);
-	unlink(g->address.sun_path);
+	if (g->id.is_epoch) {
+		rf_guard_jobs_kill(g->job.directory, g->id.name, true);
+	} else {
+		rf_guard_job_remove(&g->job);
+		unlink(g->address.sun_path);
+	}
 	_exit(0);
 }
 
@@ -191,52 +191,127 @@ static void check_job(struct guard *g, const struct rf_guard_request *q,
 }
 
 /* The daemon may be of another release, so the packet must contain the paths that it counts. */
-static bool is_request_complete(const struct rf_guard_request *q, ssize_t bytes)
+static bool is_request_complete(const struct guard *g, const struct guard_request *q,
+				ssize_t bytes)
 {
-	const size_t head = offsetof(struct rf_guard_request, device);
+	const size_t head = g->id.is_epoch ? offsetof(struct rf_guard_epoch_request, paths)
+					   : offsetof(struct rf_guard_request, device);
 
-	return bytes >= (ssize_t)head &&
-	       (size_t)bytes >= head + (size_t)q->devices * sizeof(*q->device);
+	if (bytes < (ssize_t)head || g->id.is_epoch != !!(q->flags & RF_GUARD_EPOCH))
+		return false;
+	if (g->id.is_epoch)
+		return (size_t)bytes == rf_guard_epoch_request_bytes(&q->epoch) &&
+		       ((size_t)bytes == head || !q->epoch.paths[(size_t)bytes - head - 1]);
+	return q->session.devices <= RF_DEVICES_MAX &&
+	       (size_t)bytes >= head + q->session.devices * sizeof(*q->session.device);
 }
 
-static void serve_daemon(struct guard *g)
+static void send_result(struct guard *g, const struct rf_guard_reply *r)
 {
-	struct rf_guard_request *q = &g->request;
-	struct rf_guard_reply *r = &g->reply;
-	int parent, group = -1;
-	const ssize_t bytes = rf_packet_try_receive(g->daemon, q, sizeof(*q), &parent, 1);
+	if (g->is_awaited)
+		rf_packet_send(g->daemon, r, sizeof(*r), &g->group, g->group >= 0);
+	if (g->group >= 0)
+		close(g->group);
+	g->group = -1;
+	g->is_busy = false;
+}
 
-	/* ECONNRESET precedes the packets that the daemon has sent before it closed. */
-	if (bytes < 0 && (errno == EAGAIN || errno == ECONNRESET))
-		return;
-	if (!is_request_complete(q, bytes)) {
-		if (parent >= 0)
-			close(parent);
-		set_daemon(g, -1);
-		return;
-	}
-	*r = (struct rf_guard_reply){};
-	if (q->flags & RF_GUARD_EXIT)
-		exit_guard(g);
+/* Performs the steps of a session that concern its job. */
+static void serve_session_job(struct guard *g, struct rf_guard_reply *r)
+{
+	const struct rf_guard_request *q = &g->work->session;
+
 	if (q->flags & RF_GUARD_START_JOB)
-		group = start_job(g, q, parent, r);
+		g->group = start_job(g, q, g->work->fd, r);
 	if (q->flags & RF_GUARD_CHECK_JOB)
 		check_job(g, q, r);
 	if (q->flags & RF_GUARD_ERROR_SEEN)
 		*g->luns.write_error = 0;
-	if (r->error || await_lun_thread(g))
-		rf_packet_send(g->daemon, r, sizeof(*r), &group, group >= 0);
-	if (parent >= 0)
-		close(parent);
-	if (group >= 0)
-		close(group);
+}
+
+static void swap_requests(struct guard_request **a, struct guard_request **b)
+{
+	struct guard_request *first = *a;
+
+	*a = *b;
+	*b = first;
+}
+
+static void begin_next_request(struct guard *g)
+{
+	struct rf_guard_reply r = {};
+
+	swap_requests(&g->work, &g->next);
+	g->has_next = false;
+	g->is_busy = true;
+	g->is_awaited = g->daemon >= 0;
+	if (g->work->flags & RF_GUARD_EXIT)
+		exit_guard(g);
+	if (!g->id.is_epoch)
+		serve_session_job(g, &r);
+	if (g->work->fd >= 0)
+		close(g->work->fd);
+	if (r.error)
+		send_result(g, &r);
+	else
+		sem_post(&g->has_work);
+}
+
+/*
+ * Performs the steps of an epoch that must not wait for a hung device. A job that has lost its
+ * supervisor is killed, as that supervisor's parent would have done. Returns true if the
+ * request has no other step.
+ */
+static bool serve_urgent_steps(struct guard *g, const struct rf_guard_epoch_request *q)
+{
+	if (q->flags & RF_GUARD_PROBE) {
+		send_greeting(g);
+		rf_guard_epoch_probe(&g->epoch, q);
+		return true;
+	}
+	g->id.lease_ms = (uint32_t)q->lease_ms;
+	g->epoch.kill_ns = q->kill_ns;
+	rf_guard_jobs_kill(g->job.directory, g->id.name, !(q->flags & RF_GUARD_KILL));
+	return q->flags & RF_GUARD_KILL;
+}
+
+static void receive_request(struct guard *g)
+{
+	struct guard_request *q = g->received;
+	const ssize_t bytes = rf_packet_try_receive(
+		g->daemon, q, offsetof(struct guard_request, fd), &q->fd, 1);
+
+	/* ECONNRESET precedes the packets that the daemon has sent before it closed. */
+	if (bytes < 0 && (errno == EAGAIN || errno == ECONNRESET))
+		return;
+	if (!is_request_complete(g, q, bytes)) {
+		if (q->fd >= 0)
+			close(q->fd);
+		set_daemon(g, -1);
+	} else if (!g->id.is_epoch || !serve_urgent_steps(g, &q->epoch)) {
+		drop_next_request(g);
+		swap_requests(&g->next, &g->received);
+		g->has_next = true;
+	}
+}
+
+static void forward_report(struct guard *g)
+{
+	struct rf_guard_reply r;
+
+	if (read(g->reports[0], &r, sizeof(r)) != sizeof(r))
+		return;
+	if (r.kind == RF_GUARD_RESULT)
+		send_result(g, &r);
+	else
+		rf_packet_try_send(g->daemon, &r, sizeof(r));
 }
 
 /*
  * Nothing else would notify an unsupervised job of a loss. Without reservations, the host lease
  * can end together with the daemon, so the job is killed at once.
  */
-static void run_without_daemon(struct guard *g)
+static void run_session_without_daemon(struct guard *g)
 {
 	const uint64_t alone_ns = rf_boot_ns() - g->alone_ns;
 	const bool is_running = rf_guard_job_is_running(&g->job) > 0;
@@ -255,31 +330,44 @@ static void run_without_daemon(struct guard *g)
 		exit_guard(g);
 }
 
-/* Returns false with errno on failure. */
-static bool open_guard_files(struct guard *g)
+/* No daemon can resume the epoch after its lease and hold time, and none has ended it. */
+static void run_epoch_without_daemon(struct guard *g)
 {
-	const int directory = rf_guard_open_directory(g->id.socket);
-	char path[PATH_MAX];
+	if (rf_boot_ns() - g->alone_ns >= 2ull * g->id.lease_ms * RF_MS_NS)
+		exit_guard(g);
+}
 
+/* The next two functions return false with errno on failure. */
+static bool listen_for_daemons(struct guard *g)
+{
+	const int directory = rf_job_open_directory(g->id.socket);
+
+	rf_guard_job_init(&g->job, directory, g->id.session);
 	if (directory < 0)
 		return false;
-	g->job = (struct rf_guard_job){
-		.directory = directory, .session = g->id.session, .fd = -1};
-	snprintf(path, sizeof(path), "%s.errors", g->id.pool);
+	g->address = rf_guard_get_address(directory, g->id.session);
+	g->listen = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	unlink(g->address.sun_path);
+	if (!bind(g->listen, (struct sockaddr *)&g->address, sizeof(g->address)) &&
+	    !listen(g->listen, SOMAXCONN))
+		return true;
+	g->listen = -1;
+	return false;
+}
+
+static bool open_session_files(struct guard *g)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s.errors", g->id.name);
 	g->luns.error_log =
-		openat(directory, path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
+		openat(g->job.directory, path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
 	if (g->luns.error_log < 0)
 		return false;
 	g->luns.logged_errors = -1;
 	snprintf(path, sizeof(path), "%s" RF_CTL_SESSIONS_SUFFIX, g->id.socket);
 	g->sessions = g->id.has_byte ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-	if (g->sessions < 0 && g->id.has_byte)
-		return false;
-	g->address = rf_guard_get_address(directory, g->id.session);
-	g->listen = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	unlink(g->address.sun_path);
-	return !bind(g->listen, (struct sockaddr *)&g->address, sizeof(g->address)) &&
-	       !listen(g->listen, SOMAXCONN);
+	return g->sessions >= 0 || !g->id.has_byte;
 }
 
 /* The guard can outlive the daemon, so it must not keep the daemon's log open. */
@@ -303,49 +391,82 @@ static void close_standard_streams(void)
 	_exit(1);
 }
 
-[[noreturn]] static void run_guard(const struct rf_guard_identity *id, int connection)
+/* The guard of an epoch also works without an address, so that a full /run prevents no stop. */
+static void set_up_guard(struct guard *g, struct rf_guard_reply *r)
 {
-	struct guard g = {.id = *id, .daemon = -1};
-	struct rf_guard_reply r = {};
 	pthread_t thread;
 	int error;
 
-	/* If the daemon has closed the connection, another guard may have the address by now.
-	 */
-	if (poll(&(struct pollfd){.fd = connection}, 1, 0))
-		_exit(0);
+	g->daemon = g->listen = g->sessions = g->group = -1;
+	g->work = &g->buffer[0];
+	g->next = &g->buffer[1];
+	g->received = &g->buffer[2];
 	/* Only the lost guard could have confirmed the earlier writes (rule LOCK_WRITEBACK). */
-	if (id->is_replacement)
-		strcpy(g.luns.write_error,
-		       "The process " RF_GUARD_NAME
-		       " was replaced, so a write error may have gone unnoticed.");
-	sem_init(&g.has_work, 0, 0);
-	sem_init(&g.has_result, 0, 0);
-	error = pthread_create(&thread, NULL, run_lun_thread, &g);
+	if (g->id.is_replacement)
+		strcpy(g->luns.write_error, RF_GUARD_REPLACED_TEXT);
+	sem_init(&g->has_work, 0, 0);
+	error = pipe2(g->reports, O_CLOEXEC)
+			? errno
+			: pthread_create(&thread, NULL, run_blocking_steps, g);
 	if (error) {
-		r.error = ENOTSUP;
-		snprintf(r.text, sizeof(r.text),
+		r->error = ENOTSUP;
+		snprintf(r->text, sizeof(r->text),
 			 RF_GUARD_NAME
 			 ": Failed to create a thread: %.40s. Check the limit of tasks.",
 			 rf_error_text(error));
-	} else if (!open_guard_files(&g)) {
-		report_file_error(&g, errno, &r);
+	} else if (g->id.is_epoch) {
+		listen_for_daemons(g);
+	} else if (!listen_for_daemons(g) || !open_session_files(g)) {
+		report_file_error(g, errno, r);
 	}
+	g->epoch.volume = g->id.name;
+	g->epoch.directory = g->job.directory;
+	g->epoch.reports = g->reports[1];
+}
+
+static void serve_guard_events(struct guard *g)
+{
+	struct pollfd fds[] = {{.fd = g->reports[0], .events = POLLIN},
+			       {.fd = g->daemon, .events = POLLIN},
+			       {.fd = g->listen, .events = POLLIN}};
+
+	if (!poll(fds, 3,
+		  g->daemon < 0 ? ALONE_POLL_MS
+		  : g->is_busy  ? RF_GUARD_HEARTBEAT_S * 1000
+				: -1) &&
+	    g->daemon >= 0)
+		send_greeting(g);
+	if (fds[0].revents)
+		forward_report(g);
+	else if (fds[1].revents)
+		receive_request(g);
+	else if (fds[2].revents)
+		accept_daemon(g);
+	if (g->has_next && !g->is_busy)
+		begin_next_request(g);
+	if (g->daemon < 0 && g->id.is_epoch)
+		run_epoch_without_daemon(g);
+	else if (g->daemon < 0 && !g->is_busy)
+		run_session_without_daemon(g);
+}
+
+[[noreturn]] static void run_guard(const struct rf_guard_identity *id, int connection)
+{
+	struct guard *g = mmap(NULL, sizeof(*g), PROT_READ | PROT_WRITE,
+			       MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	struct rf_guard_reply r = {};
+
+	/* If the daemon has closed the connection, another guard may have the address by now.
+	 */
+	if (g == MAP_FAILED || poll(&(struct pollfd){.fd = connection}, 1, 0))
+		_exit(0);
+	g->id = *id;
+	set_up_guard(g, &r);
 	if (r.error)
 		reject_request(connection, &r);
-	set_daemon(&g, connection);
-	for (;;) {
-		struct pollfd fds[] = {{.fd = g.daemon, .events = POLLIN},
-				       {.fd = g.listen, .events = POLLIN}};
-
-		poll(fds, 2, g.daemon < 0 ? ALONE_POLL_MS : -1);
-		if (fds[0].revents)
-			serve_daemon(&g);
-		else if (fds[1].revents)
-			accept_daemon(&g);
-		if (g.daemon < 0)
-			run_without_daemon(&g);
-	}
+	set_daemon(g, connection);
+	for (;;)
+		serve_guard_events(g);
 }
 
 void rf_guard_serve_forks(void *unused, int socket)
@@ -354,6 +475,8 @@ void rf_guard_serve_forks(void *unused, int socket)
 	int fd;
 
 	(void)unused;
+	/* The state holder would pass on its real-time priority. */
+	sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){});
 	signal(SIGCHLD, SIG_IGN);
 	close_standard_streams();
 	while (poll(&(struct pollfd){.fd = socket, .events = POLLIN}, 1, -1) > 0 &&

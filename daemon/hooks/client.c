@@ -385,18 +385,6 @@ void rf_hooks_prepare_demote(struct rf_hooks *h, uint32_t volume, const char *na
 	send_to_runner(h, &q, sizeof(q));
 }
 
-int rf_hooks_send_stop(struct rf_hooks *h, enum rf_stop_action action,
-		       const struct rf_stop_order *order, const char *devices)
-{
-	struct hook_stop_packet q = {.verb = HOOK_STOP, .action = action, .order = *order};
-	struct iovec part[2] = {{&q, sizeof(q)}, {(void *)devices, order->devices_bytes}};
-	struct msghdr m = {.msg_iov = part, .msg_iovlen = 2};
-
-	if (h->died)
-		return -EPIPE;
-	return sendmsg(h->fd, &m, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 ? -errno : 0;
-}
-
 int rf_hooks_cancel(struct rf_hooks *h, uint32_t volume, uint64_t epoch)
 {
 	struct hook_request q = {.verb = HOOK_CANCEL};
@@ -430,10 +418,6 @@ static void handle_runner_reply(struct rf_hooks *h, const struct hook_reply *r)
 		if (h->on_observed)
 			h->on_observed(o->ctx, &(struct rf_observer_report){r->hook, r->epoch,
 									    r->from, r->text});
-		break;
-	case HOOK_STOP_REPORT:
-		if (o->on_stop_report)
-			o->on_stop_report(o->ctx, r->volume, r->epoch, r->hook, r->text);
 		break;
 	case HOOK_HEALTH:
 		if (o->on_health)

@@ -87,41 +87,13 @@ static inline uint32_t rf_hooks_get_timeout_ms(const struct rf_hooks_config *con
 	return call->timeout_ms ?: config->timeout_ms;
 }
 
-/* Describes the orderly stop of a volume to the process that runs it (stopper.c). */
-struct rf_stop_order {
-	uint32_t volume;
-	uint32_t stall_ms; /* The writeback fails after this time without progress. */
-	uint64_t epoch;
-	/* CLOCK_BOOTTIME at which the units are killed; 0 = each has its own stop timeout. */
-	uint64_t kill_ns;
-	/* Size of the argz(3) vector with the devices, or with `uses_server` the quorum disks.
-	 */
-	uint32_t devices_bytes;
-	bool has_units, uses_server;
-	char name[RF_NAME_BYTES];
-};
-
-enum rf_stop_action {
-	RF_STOP_BEGIN,      /* Stop the units, in place of any earlier stop of the volume. */
-	RF_STOP_WRITE_BACK, /* Write the caches back and unmount, once the units have stopped.
-			     */
-	RF_STOP_END,        /* Abort the stop, and let the units start again. */
-};
-
-/* The stop process repeats a report about twice a second. */
-enum rf_stop_stage {
-	RF_STOP_WAITING,       /* The text names what the process waits for. */
-	RF_STOP_UNITS_STOPPED, /* The process waits for RF_STOP_WRITE_BACK. */
-	RF_STOP_WRITTEN,       /* The text is empty, or explains why a stop was not clean. */
-	RF_STOP_FAILED,        /* The text explains why the writeback has failed. */
-	RF_STOP_EXITED,        /* The process has died. The hook runner sends this report. */
-};
-
 struct rf_config;
 
 /* Provides the pools for RINGFENCE_POOL and RINGFENCE_DEVICES. Call it before rf_hooks_start().
  */
 void rf_hooks_set_pools(const struct rf_config *config);
+/* Names the control socket, beside which the jobs of leadership events are then recorded. */
+void rf_hooks_set_socket(const char *socket);
 
 struct rf_hooks_ops {
 	void *ctx;
@@ -143,9 +115,6 @@ struct rf_hooks_ops {
 	 */
 	void (*on_line)(void *ctx, bool warning, const char *from, const char *text);
 	void (*on_health)(void *ctx, bool passed);
-	/* Receives a report about an orderly stop. This callback may be NULL. */
-	void (*on_stop_report)(void *ctx, uint32_t volume, uint64_t epoch,
-			       enum rf_stop_stage stage, const char *text);
 	/* Reports that the process that runs hook scripts has died and was not restarted. */
 	void (*on_runner_exit)(void *ctx);
 	/*
@@ -214,9 +183,6 @@ int rf_hooks_set_state(struct rf_hooks *hooks, uint32_t volume, const void *stat
  */
 void rf_hooks_prepare_demote(struct rf_hooks *hooks, uint32_t volume, const char *name,
 			     uint64_t epoch, bool has_units);
-/* Controls the orderly stop of order->volume. Returns 0 or -errno. */
-int rf_hooks_send_stop(struct rf_hooks *hooks, enum rf_stop_action action,
-		       const struct rf_stop_order *order, const char *devices);
 /*
  * Cancels the volume's leadership events that were submitted so far. Their processes receive
  * SIGTERM, and SIGKILL after kill_ms. `on_quiet` is called when all have exited. Returns 0 or

@@ -86,7 +86,8 @@ __attribute__((format(printf, 3, 4))) static int submit_hook_call(struct daemon 
 	return rc;
 }
 
-int rf_hook_dispatch_leadership(struct daemon *d, uint32_t volume, const struct rf_effect *e)
+int rf_hook_dispatch_leadership(struct daemon *d, uint32_t volume, const struct rf_effect *e,
+				uint32_t timeout_ms)
 {
 	bool is_demotion = e->hook.hook == RF_HOOK_DEMOTE || e->hook.hook == RF_HOOK_LOST;
 	struct rf_hooks_call c = {
@@ -99,12 +100,15 @@ int rf_hook_dispatch_leadership(struct daemon *d, uint32_t volume, const struct 
 		.prev_epoch = e->hook.prev_epoch,
 		.unix_ns = rf_unix_ns(),
 		.deadline_ns = e->hook.deadline_ns,
+		.timeout_ms = timeout_ms,
 	};
 
 	c.sequence = ++d->volume_state[volume].sequence;
 	snprintf(c.event, sizeof(c.event), "%s", rf_hook_event_name(e->hook.hook));
 	snprintf(c.role, sizeof(c.role), "%s", is_demotion ? "follower" : "leader");
-	snprintf(c.prev_role, sizeof(c.prev_role), "%s", is_demotion ? "leader" : "follower");
+	snprintf(c.prev_role, sizeof(c.prev_role), "%s",
+		 is_demotion || e->hook.hook == RF_HOOK_EVENT_PRE_DEMOTE ? "leader"
+									 : "follower");
 	snprintf(c.reason, sizeof(c.reason), "%s", rf_cause_name(e->hook.cause));
 	snprintf(c.cluster, sizeof(c.cluster), "%s", d->config.cluster);
 	snprintf(c.host, sizeof(c.host), "%s", d->host);
@@ -114,23 +118,6 @@ int rf_hook_dispatch_leadership(struct daemon *d, uint32_t volume, const struct 
 	snprintf(c.desc, sizeof(c.desc), "%s epoch %llu of %s: %s", c.event,
 		 (unsigned long long)c.epoch, c.volume_name, c.reason);
 	return rf_hooks_run(d->hooks, &c);
-}
-
-int rf_hook_dispatch_pre_demote(struct daemon *d, uint32_t volume, uint32_t timeout_ms)
-{
-	struct rf_core_volume v;
-	struct rf_hooks_call c;
-
-	rf_volume_core_view(&d->volume_state[volume], &v);
-	init_hook_call(&c, d, volume, RF_HOOK_EVENT_PRE_DEMOTE, rf_cause_name(v.stop_cause));
-	c.is_notification = false;
-	c.timeout_ms = timeout_ms;
-	c.prev_leader = v.prev_owner;
-	c.prev_epoch = v.prev_epoch;
-	strcpy(c.role, "leader");
-	strcpy(c.prev_role, "leader");
-	return submit_hook_call(d, &c, "pre-demote epoch %" PRIu64 " of %s: %s", c.epoch,
-				c.volume_name, rf_cause_name(v.stop_cause));
 }
 
 void rf_hook_log_output(void *owner, bool warning, const char *from, const char *text)

@@ -39,13 +39,12 @@ struct rf_service_change {
 /* Returns the name of an enum rf_hook or enum rf_hook_event value, or "" if it is invalid. */
 const char *rf_hook_event_name(uint32_t hook);
 /*
- * Submits the leadership event that the core requested with RF_DO_HOOK. Returns 0, or -errno if
- * the event was not submitted.
+ * Submits a leadership event, such as one that the core has requested with RF_DO_HOOK. A
+ * `timeout_ms` of 0 selects the configured limit. Returns 0, or -errno if the event was not
+ * submitted.
  */
 int rf_hook_dispatch_leadership(struct daemon *daemon, uint32_t volume,
-				const struct rf_effect *e);
-/* Submits the event pre-demote with a time limit. Returns 0 or -errno. */
-int rf_hook_dispatch_pre_demote(struct daemon *daemon, uint32_t volume, uint32_t timeout_ms);
+				const struct rf_effect *e, uint32_t timeout_ms);
 /* Logs one line of a hook's output. This is the rf_hooks_ops.on_line callback. */
 void rf_hook_log_output(void *unused, bool warning, const char *from, const char *text);
 void rf_hook_dispatch_leader_change(struct daemon *daemon, uint32_t volume,

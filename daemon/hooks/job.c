@@ -26,6 +26,12 @@
 static_assert(RF_HOOKS_SOCKET_FD == RF_CHILD_FD, "rf_runner_fork() keeps the socket open.");
 
 struct rf_runner rf_runner;
+static const char *control_socket;
+
+void rf_hooks_set_socket(const char *socket)
+{
+	control_socket = socket;
+}
 
 bool rf_runner_reply(const struct hook_reply *r)
 {
@@ -312,6 +318,7 @@ static void rf_job_close(struct hook_job *j)
 	close_fds((int[]){j->output_fd, j->status_fd, j->lease_fd}, 3);
 	j->output_fd = j->status_fd = j->lease_fd = -1;
 	rf_tree_destroy(&j->tree);
+	rf_volume_job_end(&j->record);
 }
 
 static void signal_lease_lost(struct hook_job *j)
@@ -364,6 +371,9 @@ int rf_job_start(struct hook_job *j, const struct rf_hooks_call *call)
 		snprintf(name, sizeof(name), "ringfence-hooks.%d.%d", (int)runner,
 			 (int)(j - rf_runner.job));
 		rf_tree_create(&j->tree, name);
+		if (call && !call->is_notification && control_socket)
+			rf_volume_job_begin(&j->record, control_socket, call->volume_name,
+					    &j->tree);
 		fflush(NULL);
 		pid = rf_fork(NULL);
 		if (pid == 0)
@@ -470,7 +480,7 @@ static void finish_job(struct hook_job *j, bool health)
 	j->reaper = 0;
 }
 
-void rf_jobs_reap(void (*on_exit)(pid_t pid))
+void rf_jobs_reap(void)
 {
 	struct signalfd_siginfo info;
 	pid_t pid;
@@ -478,7 +488,6 @@ void rf_jobs_reap(void (*on_exit)(pid_t pid))
 	while (read(rf_runner.signals, &info, sizeof(info)) > 0)
 		;
 	while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
-		on_exit(pid);
 		for (int i = 0; i < JOBS_MAX; i++) {
 			struct hook_job *j = &rf_runner.job[i];
 

@@ -30,7 +30,6 @@ enum hook_verb {
 	HOOK_SET_STATE = 3,
 	HOOK_SETUP = 4,
 	HOOK_PREPARE_DEMOTE = 5,
-	HOOK_STOP = 6,
 	HOOK_PING = 7, /* The packet has only the verb. */
 };
 
@@ -72,13 +71,6 @@ struct hook_demote_hint {
 	bool has_units;
 };
 
-/* HOOK_STOP controls the orderly stop of a volume. */
-struct hook_stop_packet {
-	uint32_t verb, action; /* `action` is an enum rf_stop_action. */
-	struct rf_stop_order order;
-	char devices[];
-};
-
 enum hook_reply_kind {
 	HOOK_DONE = 1,
 	HOOK_QUIET = 2,
@@ -86,8 +78,7 @@ enum hook_reply_kind {
 	HOOK_HEALTH = 4,
 	/* Carries a struct rf_observer_report in the fields hook, epoch, from and text. */
 	HOOK_OBSERVED = 5,
-	HOOK_STOP_REPORT = 6, /* Carries an enum rf_stop_stage in the field hook. */
-	HOOK_PONG = 7,        /* Carries the runner's process ID in the field status. */
+	HOOK_PONG = 7, /* Carries the runner's process ID in the field status. */
 };
 
 struct hook_reply {
@@ -174,12 +165,6 @@ bool rf_hooks_is_script_trusted(const char *path, char why[RF_PROGRAM_TEXT_BYTES
 /* Applies rf_program_examine() to a script and its interpreter. */
 bool rf_hooks_examine_script(struct rf_program *script, const char *path,
 			     char why[RF_PROGRAM_TEXT_BYTES]);
-
-/*
- * Returns true if the event prepares a leadership, and the services still have the devices of
- * an earlier one. A filesystem with an outdated cache may use them.
- */
-bool rf_hooks_has_old_devices(const struct rf_hooks_call *c);
 
 /* Returns true if no script handles the event, so that no process needs to be started. */
 bool rf_hooks_has_no_script(const struct rf_hooks_setup *setup,

@@ -186,8 +186,7 @@ static bool try_complete_without_job(uint32_t i)
 		return false;
 	if (e->verb == HOOK_CANCEL)
 		return rf_runner_reply(&quiet);
-	*ready = !rf_hooks_has_no_script(rf_runner.setup, &e->call) ||
-		 rf_hooks_has_old_devices(&e->call);
+	*ready = !rf_hooks_has_no_script(rf_runner.setup, &e->call);
 	return !*ready && report_without_running(&e->call, 0);
 }
 
@@ -335,7 +334,6 @@ static void read_daemon_requests(void)
 		struct hook_setup_packet change;
 		struct hook_state_packet volume_state;
 		struct hook_demote_hint ending;
-		struct hook_stop_packet stop;
 		uint8_t bytes[sizeof(struct hook_state_packet) + RF_HOOKS_STATE_MAX];
 	} in;
 	struct hook_demote_hint hint = {0};
@@ -348,9 +346,6 @@ static void read_daemon_requests(void)
 			handle_setup_packet(&in.change.setup);
 		else if (in.ending.verb == HOOK_PREPARE_DEMOTE && n == sizeof(in.ending))
 			hint = *drop_addresses(&in.ending);
-		else if (in.stop.verb == HOOK_STOP &&
-			 (size_t)n == sizeof(in.stop) + in.stop.order.devices_bytes)
-			rf_stopper_handle_packet(&in.stop);
 		else if (in.q.verb == HOOK_PING)
 			rf_runner_reply(
 				&(struct hook_reply){.kind = HOOK_PONG, .status = getpid()});
@@ -448,7 +443,7 @@ static void wait_for_runner_events(uint64_t until_ns)
 		poll(NULL, 0, CHECK_MS);
 	if (!rf_runner.daemon_gone)
 		read_daemon_requests();
-	rf_jobs_reap(rf_stopper_on_exit);
+	rf_jobs_reap();
 }
 
 /* Terminates all jobs and exits. No hook may keep running after the daemon has exited. */

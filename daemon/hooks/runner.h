@@ -8,7 +8,7 @@
 
 #include "protocol.h"
 #include "daemon/lib/sys/clock.h"
-#include "daemon/lib/sys/process_tree.h"
+#include "daemon/lib/sys/job_record.h"
 
 /*
  * The table of running jobs has four ranges, in this order: leadership hooks, notification
@@ -37,6 +37,7 @@
 struct hook_job {
 	pid_t reaper; /* Process ID of the job's subreaper, or 0 if this table entry is free. */
 	struct rf_tree tree;
+	struct rf_volume_job record;
 	/*
 	 * Pipe that delivers the waitpid() status of the process that runs the hook's scripts,
 	 * or -1 if the pipe is closed.
@@ -153,8 +154,8 @@ void rf_job_terminate(struct hook_job *j, int32_t why);
  */
 bool rf_job_report(struct hook_job *j, int32_t status);
 bool rf_runner_report_health(bool passed);
-/* Reaps the children that have exited, and calls `on_exit` for each. */
-void rf_jobs_reap(void (*on_exit)(pid_t pid));
+/* Reaps the children that have exited. */
+void rf_jobs_reap(void);
 /*
  * Forwards the output of all jobs, enforces their timeouts and reports those that have
  * finished.
@@ -182,10 +183,6 @@ bool rf_systemd_unit_is_independent(const char *template, const struct rf_hooks_
  * daemon open. Returns as fork(2) does.
  */
 pid_t rf_runner_fork(const char *name);
-
-void rf_stopper_handle_packet(struct hook_stop_packet *packet);
-/* Forgets a child of the runner that has been reaped, if it was a stop process. */
-void rf_stopper_on_exit(pid_t pid);
 
 /*
  * Starts the observers if they are needed and not running. Returns the

@@ -20,14 +20,10 @@
 #include "daemon/lib/config/config.h"
 #include "daemon/lib/format/utf8.h"
 #include "daemon/lib/sys/process.h"
-#include "daemon/service/stop/writeback.h"
 #include "protocol.h"
 #include "ringfence/error.h"
 
 #define EXIT_CANNOT_RUN 126
-/* A stop that is in progress gets this time to remove the devices. */
-#define OLD_DEVICES_WAIT_MS 2000
-#define OLD_DEVICES_POLL_MS 20
 
 static void set_env_text(const char *name, const char *value)
 {
@@ -237,32 +233,9 @@ static bool should_stop_scripts(const struct rf_hooks_call *c, int status)
 	return status && !strcmp(c->event, "reconcile");
 }
 
-bool rf_hooks_has_old_devices(const struct rf_hooks_call *c)
-{
-	return (!strcmp(c->event, "reconcile") || !strcmp(c->event, "pre-campaign")) &&
-	       rf_writeback_has_service(c->volume_name);
-}
-
-/* Returns the exit status with which the event fails, or 0. */
-static int await_removal_of_devices(const struct rf_hooks_call *c)
-{
-	for (int ms = 0; rf_hooks_has_old_devices(c); ms += OLD_DEVICES_POLL_MS) {
-		if (ms >= OLD_DEVICES_WAIT_MS) {
-			fprintf(stderr,
-				"The services of the previous leadership of %s have not "
-				"stopped on "
-				"this host. Run `ringfence status`.\n",
-				c->volume_name);
-			return EXIT_FAILURE;
-		}
-		poll(NULL, 0, OLD_DEVICES_POLL_MS);
-	}
-	return 0;
-}
-
 static int run_scripts(const struct rf_script_list *list, const struct rf_hooks_call *c)
 {
-	int first_failure = await_removal_of_devices(c);
+	int first_failure = 0;
 
 	if (*list->error) {
 		fprintf(stderr, RF_HOOKS_REFUSED "%s\n", list->error);

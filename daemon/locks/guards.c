@@ -202,7 +202,7 @@ static int connect_guard(struct rf_locks *l, struct rf_guard *g)
 			return -errno;
 		rf_loop_poll(l->area->daemon->loop, &l->guards.op, l->guards.epoll);
 	}
-	snprintf(id.pool, sizeof(id.pool), "%s", l->name);
+	snprintf(id.name, sizeof(id.name), "%s", l->name);
 	snprintf(id.socket, sizeof(id.socket), "%s", l->area->daemon->socket);
 	rc = rf_guard_link_open(&g->link, l->area->daemon->guard_forker, &id, l->guards.epoll,
 				slot);

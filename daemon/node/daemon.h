@@ -247,6 +247,8 @@ struct volume_state {
 	 * the reason. Otherwise it is NULL.
 	 */
 	const char *no_handover_reason;
+	/* What is left of the last epoch and keeps this node from leading, or "". */
+	char leftover[RF_CTL_TROUBLE_BYTES];
 	struct rf_group_link group;
 	/* Describes a failed service on this leader, or is empty. */
 	char service_fault[RF_CTL_TROUBLE_BYTES];
@@ -294,7 +296,7 @@ struct daemon {
 	struct rf_fencers *fencers;
 	/* This array has one element per configured volume. */
 	struct rf_next_leader_watch *next_leader;
-	struct rf_volume_stop *stop; /* One element for each configured volume. */
+	struct rf_stops *stops;
 	struct rf_guard_forker *guard_forker;
 	struct rf_failover *failover;
 	struct rf_metrics *metrics;

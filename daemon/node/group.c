@@ -198,13 +198,22 @@ static void link_group(struct volume_state *first)
 	}
 }
 
-void rf_groups_update(struct area_state *p)
+void rf_groups_link(struct area_state *p)
 {
-	for (uint32_t n = 0; n < p->area.super.volumes && !p->halted; n++) {
+	for (uint32_t n = 0; n < p->area.super.volumes; n++) {
 		struct volume_state *m = find_grouped_volume(p, n);
 
 		if (m && !m->group.first)
 			link_group(m);
+	}
+}
+
+void rf_groups_update(struct area_state *p)
+{
+	rf_groups_link(p);
+	for (uint32_t n = 0; n < p->area.super.volumes && !p->halted; n++) {
+		struct volume_state *m = find_grouped_volume(p, n);
+
 		if (m && m->group.first == m)
 			update_group(m);
 	}

@@ -44,6 +44,8 @@ struct rf_group_link {
 	bool is_updating;
 };
 
+/* Set `first` and `next` of each volume in the area that belongs to a group. */
+void rf_groups_link(struct area_state *area_state);
 /*
  * Keep each configured group of volumes in a quorum area on one leader, by allowing or blocking
  * campaigns and releasing volumes. Call this after each event that the election protocol

@@ -246,7 +246,8 @@ bool rf_wait_readable(int fd, uint64_t until_ns)
 		uint64_t now = rf_boot_ns();
 		uint64_t ms = until_ns > now ? (until_ns - now) / RF_MS_NS + 1 : 0;
 
-		if (poll(&p, 1, ms < INT_MAX ? (int)ms : INT_MAX) > 0)
+		rf_holder_show_life();
+		if (poll(&p, 1, (int)(ms < RF_HOLDER_CHECK_MS ? ms : RF_HOLDER_CHECK_MS)) > 0)
 			return true;
 		if (!ms)
 			return false;

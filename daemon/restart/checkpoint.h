@@ -20,6 +20,8 @@
 #include "daemon/lib/sys/helper.h"
 #include "daemon/control/server.h"
 #include "daemon/io/helper_client.h"
+#include "daemon/stop/stop.h"
+#include "holder_life.h"
 #include "restart.h"
 
 /*
@@ -273,6 +275,16 @@ bool rf_wait_readable(int fd, uint64_t until_ns);
 
 /* Starts the state holder process. Returns its process ID or -errno. */
 pid_t rf_holder_start(struct daemon *d);
+/* Returns true if the host has worked in an epoch of the volume, and may still write there. */
+bool rf_holder_can_stop(const struct daemon *d, uint32_t volume);
+/* Runs the orderly stop of each such volume that is not in `taken`. It precedes rf_teardown().
+ */
+void rf_holder_stop(struct daemon *d, const struct rf_handoff_set *taken, enum rf_cause cause);
+struct rf_stop_order rf_holder_describe_end(const struct daemon *d, uint32_t volume,
+					    enum rf_cause cause);
+/* Sends END to a client. A `deadline_ns` other than 0 announces an orderly stop. */
+void rf_holder_send_end(const struct daemon *d, const struct rf_client_checkpoint *client,
+			uint64_t deadline_ns);
 /*
  * Cleans up after the daemon has exited. For each volume that this node led and that no
  * restarted daemon took over, it blocks writes and stops the clients and hooks. On success, it

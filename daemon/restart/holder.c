@@ -187,6 +187,7 @@ struct state_holder {
 	struct daemon *daemon;
 	struct rf_restart *shared;
 	struct rf_daemon_checkpoint *checkpoint;
+	pid_t daemon_pid;
 	int daemon_pidfd;
 	/* Bit mask of the quorum areas of which the daemon was a member when it exited. */
 	uint32_t areas;
@@ -242,8 +243,10 @@ static void close_unheld_fds(struct state_holder *s)
 {
 	struct rf_restart *r = s->shared;
 	int *sockets = rf_exit_message_sockets(s->daemon->exit_messages);
-	int *own[] = {&r->checkpoint_fd, &r->listen,  &r->lock,   &r->io_done_pipe[0],
-		      &r->watchdog,      &sockets[0], &sockets[1]};
+	int *own[] = {&r->checkpoint_fd, &r->listen,
+		      &r->lock,          &r->io_done_pipe[0],
+		      &r->watchdog,      &sockets[0],
+		      &sockets[1],       rf_holder_open_life_file(s->daemon->socket)};
 	struct fd_list h = {.count = 0};
 	int from = STDERR_FILENO + 1;
 
@@ -285,11 +288,15 @@ static void send_exit_messages(struct state_holder *s, uint32_t areas,
 			rf_exit_message_send(s->daemon->exit_messages, a, kind);
 }
 
-/* Returns the time until which the leases of one area allow the next daemon to resume. */
+/*
+ * Returns the time until which the leases of one area allow the next daemon to resume. The rest
+ * of a lease is kept for the orderly stop (rule HOLDER_STOPS).
+ */
 static uint64_t get_area_deadline_ns(const struct state_holder *s, uint32_t area, uint64_t now)
 {
 	const struct rf_config *c = &s->daemon->config;
-	uint32_t ms = s->daemon->area_state[area]->area.super.timing.lease_ms;
+	const struct rf_timing *timing = &s->daemon->area_state[area]->area.super.timing;
+	uint32_t ms = timing->lease_ms;
 	uint64_t end =
 		rf_checkpoint_deadline_ns(rf_checkpoint_current_core(s->checkpoint, area),
 					  s->checkpoint->area[area].volumes);
@@ -297,7 +304,8 @@ static uint64_t get_area_deadline_ns(const struct state_holder *s, uint32_t area
 	/* This host lease does not expire (rule LEASE_KEPT), and a peer can still evict it. */
 	if (s->kept >> area & 1)
 		return now + (c->restart.within_ms > ms ? c->restart.within_ms : ms) * RF_MS_NS;
-	return end == UINT64_MAX ? now + ms * RF_MS_NS : end;
+	return end == UINT64_MAX ? now + ms * RF_MS_NS
+				 : end - rf_timing_stop_reserve_ns(timing);
 }
 
 /*
@@ -329,7 +337,7 @@ static const char *check_resumable(struct state_holder *s)
 			end < k->restart_deadline_ns ? end : k->restart_deadline_ns;
 	}
 	if (k->restart_deadline_ns <= now)
-		return "the lease has expired";
+		return "the lease has expired or is about to expire";
 	if (s->shared->planned)
 		return NULL;
 	k->crashed_ns = now;
@@ -486,22 +494,25 @@ static void teardown_remaining(struct state_holder *s)
 	int *sockets = rf_exit_message_sockets(s->daemon->exit_messages);
 	uint32_t rest = s->areas & ~s->taken.areas & ~s->kept;
 	const struct rf_daemon_checkpoint *k = s->checkpoint;
+	const enum rf_cause cause = s->taken.areas ? RF_CAUSE_SHUTDOWN : RF_CAUSE_EXPIRED;
 	struct rf_handoff_set kept = {0};
+	const struct rf_handoff_set *spared = s->kept ? &kept : &s->taken;
 
 	/* Close the sessions of the kept pools without an END event, so that they reconnect. */
 	for (uint32_t i = 0; i < k->volumes; i++)
 		rf_bit_set(kept.volumes, i, s->kept >> k->volume[i].area & 1);
 	if (s->kept)
 		rf_checkpoint_for_each_fd(s->checkpoint, &kept, close_held_fd, NULL);
+	/* The queries of a program that stops must fail at once. */
+	close_held_fd(&s->checkpoint->control.listen, NULL);
+	rf_holder_stop(s->daemon, spared, cause);
 	send_exit_messages(s, rest, RF_EXIT_MESSAGE_DIED);
 	close_held_fd(&sockets[0], NULL);
 	close_held_fd(&sockets[1], NULL);
-	close_held_fd(&s->checkpoint->control.listen, NULL);
 	for (uint32_t i = 0; i < k->volumes; i++)
 		if (s->shared->replaced_fencer[i] >= 0)
 			s->checkpoint->volume[i].fencer.fd = s->shared->replaced_fencer[i];
-	rf_teardown(s->daemon, s->kept ? &kept : &s->taken,
-		    s->taken.areas ? RF_CAUSE_SHUTDOWN : RF_CAUSE_EXPIRED);
+	rf_teardown(s->daemon, spared, cause);
 	for (uint32_t i = 0; i < k->volumes && s->taken.areas; i++)
 		if (!rf_bit_get(s->taken.volumes, i) && !rf_checkpoint_leadership(k, i)->open)
 			send_handoff(s, RF_HANDOFF_CLOSED,
@@ -516,6 +527,10 @@ static void hold_daemon_state(struct state_holder *s)
 	const char *why = check_resumable(s);
 	uint32_t restarting = !why ? s->areas : s->shared->restart_expected ? s->kept : 0;
 
+	/* The other nodes must not take over during the orderly stop (rule HOLDER_STOPS). */
+	for (uint32_t i = 0; i < s->checkpoint->volumes; i++)
+		if (rf_holder_can_stop(s->daemon, i))
+			restarting |= 1u << s->checkpoint->volume[i].area & s->areas & ~s->kept;
 	send_exit_messages(s, restarting, RF_EXIT_MESSAGE_RESTARTING);
 	send_exit_messages(s, s->areas & ~restarting, RF_EXIT_MESSAGE_DIED);
 	close_unheld_fds(s);
@@ -528,7 +543,7 @@ static void hold_daemon_state(struct state_holder *s)
 	if (why && s->areas != s->kept)
 		rf_log(RF_LOG_ERR,
 		       "restart-failed node=%u msg=\"ringfenced exited and cannot resume "
-		       "because %s. This node stops writes to its volumes and releases them. "
+		       "because %s. This node stops its programs and releases its volumes. "
 		       "It rejoins the cluster when ringfenced next starts.%s\"",
 		       s->checkpoint->node, why, s->kept ? RF_POOLS_KEPT_TEXT : "");
 	teardown_remaining(s);
@@ -541,6 +556,7 @@ static int holder_main(void *holder)
 	struct pollfd end[] = {{s->daemon_pidfd, POLLIN, 0}, {s->shared->reexec_fd, POLLIN, 0}};
 
 	prctl(PR_SET_NAME, "ringfence-will");
+	rf_holder_announce(s->daemon_pid);
 	/* A stopped state holder would keep the daemon's sockets and block the next daemon. */
 	prctl(PR_SET_PDEATHSIG, SIGCONT);
 	/* Real-time priority lets the state holder process react promptly on a busy host. */
@@ -572,6 +588,7 @@ pid_t rf_holder_start(struct daemon *d)
 	struct state_holder s = {.daemon = d,
 				 .shared = d->restart,
 				 .checkpoint = d->restart->checkpoint,
+				 .daemon_pid = getpid(),
 				 .daemon_pidfd = pidfd_open(getpid(), 0),
 				 .next_daemon.fd = -1};
 	char *stack = mmap(NULL, STACK_BYTES, PROT_READ | PROT_WRITE,
@@ -580,6 +597,7 @@ pid_t rf_holder_start(struct daemon *d)
 
 	if (s.daemon_pidfd < 0 || stack == MAP_FAILED)
 		return -errno;
+	rf_holder_open_life_file(d->socket);
 	pid = clone(holder_main, stack + STACK_BYTES, CLONE_FILES | SIGCHLD, &s);
 	pid = pid < 0 ? -errno : pid;
 	munmap(stack, STACK_BYTES);

@@ -22,6 +22,7 @@
 #include "daemon/net/exit_message.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/state/service_records.h"
+#include "daemon/stop/daemon_side.h"
 #include "daemon/watchdog/policy.h"
 #include "checkpoint.h"
 #include "ringfence/error.h"
@@ -45,7 +46,8 @@ static struct {
 	void (*before_exit)(struct daemon *d);
 	struct rf_helper_client last_holder;
 	struct rf_handoff handoff;
-	struct rf_timer exit_timer;
+	struct rf_timer exit_timer, holder_timer;
+	int holder_fd; /* The connection to the previous state holder, or -1 after its exit. */
 	uint64_t exit_deadline_ns, idle_timeout_ns, new_area_id;
 	/* True after SIGUSR2 has asked the daemon to exit for a restart without a failover. */
 	bool is_requested;
@@ -231,6 +233,8 @@ static void dispatch_revoke_result(struct area_state *p, uint32_t number,
 
 	if (!rf_restart_is_left_to_holder(p, number))
 		return;
+	if (p->config_index[number] != UINT32_MAX)
+		rf_stop_set_foreign(p->daemon, p->config_index[number], false);
 	e.fence.epoch =
 		rf_checkpoint_current_core(r->checkpoint, p->index)->volume[number].epoch;
 	if (result == RF_FENCE_OK) {
@@ -259,9 +263,20 @@ static void on_old_holder_exit(void *daemon, bool had_pending)
 	struct daemon *d = daemon;
 
 	(void)had_pending;
+	restart_state.holder_fd = -1;
 	for (uint32_t a = 0; a < d->areas; a++)
 		for (uint32_t i = 0; i < d->area_state[a]->area.super.volumes; i++)
 			dispatch_revoke_result(d->area_state[a], i, RF_FENCE_FAILED);
+}
+
+static void on_old_holder_timer(struct rf_timer *t, uint64_t now_ns)
+{
+	struct daemon *d = t->owner;
+
+	if (restart_state.holder_fd < 0)
+		return;
+	rf_holder_check(restart_state.holder_fd);
+	rf_loop_set_timer(d->loop, t, now_ns + RF_HOLDER_CHECK_MS * RF_MS_NS);
 }
 
 /*
@@ -307,6 +322,9 @@ static void finish_resume_if_done(struct daemon *d)
 					  .reply_bytes = sizeof(restart_state.handoff)};
 	rf_helper_client_adopt(&restart_state.last_holder, d->restart->old_holder.fd);
 	rf_helper_client_attach(&restart_state.last_holder, d->loop);
+	restart_state.holder_fd = d->restart->old_holder.fd;
+	restart_state.holder_timer = (struct rf_timer){.fire = on_old_holder_timer, .owner = d};
+	on_old_holder_timer(&restart_state.holder_timer, rf_loop_clock_ns());
 	d->restart->old_holder.fd = -1;
 	rf_control_on_resumed(d->control);
 	restart_state.resumed(d);

@@ -21,11 +21,12 @@
 #include "daemon/io/sd_notify.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/locks/locks.h"
+#include "daemon/stop/daemon_side.h"
 #include "checkpoint.h"
 
 /* Time to wait for a previous daemon that was signalled but has not exited yet. */
 #define EXIT_WAIT_NS (300 * RF_MS_NS)
-#define TICK_NS (500 * RF_MS_NS)
+#define TICK_NS (RF_HOLDER_CHECK_MS * RF_MS_NS)
 #define NO_INDEX UINT32_MAX
 
 struct restore_context {
@@ -98,8 +99,8 @@ static int connect_to_holder(const struct daemon *d)
 
 /*
  * Receives the next message from the state holder process and returns its type. Returns 0 if
- * that process has exited or this daemon was asked to stop. No timeout is needed, because every
- * wait in the state holder has a time limit.
+ * that process has exited or this daemon was asked to stop. Every wait in the state holder has
+ * a time limit, and a state holder that does not run is killed.
  */
 static uint32_t receive_handoff(struct restore_context *a, struct rf_handoff *m, int *fd)
 {
@@ -115,6 +116,7 @@ static uint32_t receive_handoff(struct restore_context *a, struct rf_handoff *m,
 			rf_log(RF_LOG_INFO, "restart: %s", status_text);
 		rf_sd_notify_status("%s", status_text);
 		rf_sd_notify_extend_timeout(10000);
+		rf_holder_check(a->holder.fd);
 		while (read(a->daemon->signal_fd, &info, sizeof(info)) > 0)
 			a->daemon->leaving |= info.ssi_signo != SIGHUP;
 		if (a->daemon->leaving)
@@ -384,6 +386,9 @@ static void leave_volume_to_holder(struct restore_context *a, uint32_t i)
 
 	if (area == NO_INDEX || !rf_checkpoint_leadership(a->old, i)->open)
 		return;
+	if (a->daemon->area_state[area]->config_index[number] != NO_INDEX)
+		rf_stop_set_foreign(a->daemon,
+				    a->daemon->area_state[area]->config_index[number], true);
 	l = &rf_checkpoint_current_core(r->checkpoint, area)->volume[number];
 	l->active = l->work_started = false;
 	rf_bit_set(r->holder_volumes[area], number, true);
@@ -532,6 +537,8 @@ int rf_restore_checkpoint(struct daemon *d)
 	int code = RF_EXIT_YES, file = -1;
 	struct rf_handoff m;
 
+	if (a.holder.fd >= 0)
+		rf_holder_open_life_file(d->socket);
 	if (a.holder.fd >= 0 && receive_handoff(&a, &m, &file) == RF_HANDOFF_OFFER)
 		code = reply_to_offer(&a, select_restorable_state(&a, m.index, file));
 	if (file >= 0)

@@ -3,12 +3,12 @@
  * Releases the volumes that an exited daemon led and that no new daemon has taken over. This
  * code runs in the state holder process.
  *
- * Like the daemon, it first blocks writes by closing the gate devices (rule GATE_FIRST), and
- * then stops clients and hooks. If that takes too long, the volume stays marked as in use on
- * the quorum disk, and the other nodes wait for its lease to expire.
+ * It follows the orderly stop of holder_stop.c. Like the daemon, it then blocks writes by
+ * closing the gate devices (rule GATE_FIRST), and stops the remaining clients and hooks. If
+ * that takes too long, the volume stays marked as in use on the quorum disk, and the other
+ * nodes wait for its lease to expire.
  */
 #include <inttypes.h>
-#include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -158,20 +158,12 @@ static void close_gates(struct teardown *w)
 
 static void end_session(struct teardown *w, struct rf_client_checkpoint *s)
 {
-	struct rf_ctl_event e = {.h = {RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_EVENT},
-				 .event = RF_CTL_EV_END,
-				 .role = RF_ROLE_CLOSING,
-				 .node = w->checkpoint->node,
-				 .epoch = s->epoch,
-				 .unix_ns = rf_unix_ns()};
-
 	if (!s->begun) {
 		close(s->fd);
 		s->fd = -1;
 		return;
 	}
-	snprintf(e.volume, sizeof(e.volume), "%s", w->daemon->config.volume[s->volume].name);
-	rf_packet_try_send(s->fd, &e, sizeof(e));
+	rf_holder_send_end(w->daemon, s, 0);
 }
 
 /*
@@ -190,15 +182,15 @@ static void on_teardown_hook_done(void *ctx, uint32_t volume, uint32_t hook, uin
 {
 	struct teardown *w = ctx;
 
-	(void)epoch;
-	(void)status;
+	if (w->volume[volume].cancelled)
+		rf_stop_on_hook_done(w->daemon, volume, hook, epoch, status);
 	w->volume[volume].demoted |= w->volume[volume].cancelled && hook == RF_HOOK_DEMOTE;
 }
 
 static void on_teardown_hooks_quiet(void *ctx, uint32_t volume, uint64_t epoch)
 {
-	(void)epoch;
-	((struct teardown *)ctx)->volume[volume].cancelled = true;
+	/* The request of an orderly stop has no epoch. */
+	((struct teardown *)ctx)->volume[volume].cancelled |= epoch != 0;
 }
 
 static void on_teardown_runner_exit(void *ctx)
@@ -219,12 +211,11 @@ static void start_demote_hooks(struct teardown *w, uint32_t i, enum rf_cause cau
 	w->volume[i].demoted = !l->work_started;
 	if (!l->work_started || w->runner_died)
 		return;
-	d->volume_state[i].sequence = w->checkpoint->volume[i].sequence;
 	rf_hooks_cancel(d->hooks, i, l->epoch);
 	if (cause != RF_CAUSE_SHUTDOWN)
-		rf_hook_dispatch_leadership(d, i, &e);
+		rf_hook_dispatch_leadership(d, i, &e, 0);
 	e.hook.hook = RF_HOOK_DEMOTE;
-	rf_hook_dispatch_leadership(d, i, &e);
+	rf_hook_dispatch_leadership(d, i, &e, 0);
 }
 
 static void run_teardown_hooks(struct teardown *w, enum rf_cause cause, uint64_t until_ns)
@@ -291,6 +282,14 @@ void rf_teardown(struct daemon *d, const struct rf_handoff_set *taken, enum rf_c
 		w.volume[i].must_close = !rf_bit_get(taken->volumes, i) &&
 					 rf_checkpoint_leadership(w.checkpoint, i)->open;
 	close_gates(&w);
+	for_each_closing (&w, i) {
+		const struct rf_stop_order order = rf_holder_describe_end(d, i, cause);
+
+		if (rf_checkpoint_leadership(w.checkpoint, i)->work_started)
+			rf_stop_end(d, i, &order);
+	}
+	/* This closes the devices and thaws. The next daemon completes the cleanup. */
+	rf_stop_serve(d);
 	for (uint32_t i = 0; i < RF_CONTROL_SLOTS; i++)
 		if (client[i].fd >= 0)
 			end_session(&w, &client[i]);
@@ -300,4 +299,5 @@ void rf_teardown(struct daemon *d, const struct rf_handoff_set *taken, enum rf_c
 			wait_for_session(&w, &client[i], until_ns);
 	for_each_closing (&w, i)
 		finish_volume_teardown(&w, i, cause);
+	rf_stop_close(d);
 }

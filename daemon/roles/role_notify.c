@@ -13,6 +13,7 @@
 #include "daemon/metrics/counters.h"
 #include "daemon/node/daemon.h"
 #include "daemon/restart/restart.h"
+#include "daemon/stop/daemon_side.h"
 #include "daemon/health/health.h"
 #include "daemon/health/failover.h"
 
@@ -56,6 +57,7 @@ static void check_volume_role(struct area_state *p, uint32_t number, uint64_t no
 		return;
 	rf_volume_core_view(&d->volume_state[volume], &v);
 	leader = v.has_leader ? v.owner : 0;
+	rf_stop_follow_core(d, volume, &v);
 	rf_seen_epochs_update(&p->seen_epochs, number, v.proven_epoch);
 	rf_metrics_on_lease(&d->metrics->volume[volume], v.lease_ns,
 			    p->area.super.timing.lease_ms * RF_MS_NS, now_ns);

@@ -44,6 +44,9 @@ E2E_TESTS := \
 	tests/e2e/leader-kill.sh \
 	tests/e2e/handover.sh \
 	tests/e2e/drain.sh \
+	tests/e2e/end-lapse.sh \
+	tests/e2e/end-leftover.sh \
+	tests/e2e/end-without-daemon.sh \
 	tests/e2e/service-records.sh \
 	tests/e2e/orderly-stop.sh \
 	tests/e2e/stop-writeback.sh \

@@ -107,7 +107,7 @@ must 30 "node 1 rejoins" lab_is_in_pool 1
 
 say "A hung helper that has a request of an ended session does not prevent a rejoin."
 expect_exit 0 tool 1 lock pool0 job true
-forker=$(pgrep --exact --parent "${LAB_DAEMON[1]}" ringfence-locks)
+forker=$(pgrep --exact --parent "${LAB_DAEMON[1]}" ringfence-fork)
 LAB_PIDS+=("$forker")
 lab_suspend_process "$forker"
 "${lock[@]}" pool0 job true &
@@ -134,7 +134,7 @@ for signal in TERM KILL; do
 	expect_exit 0 tool 2 lock -w 30 pool0 inner true
 done
 must 10 "all control groups are removed" has_no_group
-must 10 "the guards have removed their files" eval "[ \"\$(ls '$guards')\" = pool0.errors ]"
+must 10 "the guards have removed their files" eval "[ \"\$(ls -I pool0.epoch '$guards')\" = pool0.errors ]"
 
 say "A new guard follows a worker outside the container of the daemon."
 box=$unit-daemon

@@ -102,3 +102,18 @@ expect_exit 0 dd if=/dev/urandom of="$LAB_DATA" bs=1M seek=300 count=1 status=no
 expect "the write is lost" cmp -s -i 300M:0 -n 1M "$LAB/small/data" /dev/zero
 start_user true
 expect_exit 0 tool 1 resign "$LAB_VOLUME"
+lab_stop_node 1
+stop_user
+
+say "Another program receives the error first."
+fails 'exec 3<>$device' '! sync $device'
+
+say "A pre-demote hook unmounts the filesystem, which would discard its error."
+cat >"$LAB/hooks/20-unmount" <<END
+#!/bin/sh
+# ringfence-events: pre-demote
+nsenter --mount --target "\$(cat "$LAB/user")" sh -c 'head -c 1M /dev/urandom >$LAB/mnt/file; umount $LAB/mnt'
+END
+chmod 755 "$LAB/hooks/20-unmount"
+fails 'mkfs.ext4 -q -E lazy_journal_init=0,lazy_itable_init=0,nodiscard $device; mount $device mnt; touch mnt/file; sync -f mnt
+	echo $$ >user; exec 3>/dev/null'

@@ -35,6 +35,7 @@
 #   qemu        the small VM lab, which boots and stops virtual machines; vm and san are built on it
 #   array       a model of a SCSI array, for fence = reservation on hosts in namespaces
 #   restart     daemon restarts without a service manager
+#   ending      a filesystem with unsynced data, for tests of the end of a leadership
 #   seed        quorum areas with a fixed history
 #   pool        a pool instead of a volume
 #

@@ -44,16 +44,16 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/hooks", "faults service/stop"),
     ("daemon/storage", "node control"),
     ("daemon/state", "control hooks"),
-    ("daemon/stop", "control hooks"),
+    ("daemon/stop", "control hooks guard"),
     ("daemon/locks", "faults control guard"),
     ("daemon/metrics", "storage state watchdog locks"),
-    ("daemon/restart", "state watchdog locks"),
+    ("daemon/restart", "state watchdog locks stop"),
     ("daemon/reload", "storage restart"),
     ("daemon/migrate", "restart"),
     ("daemon/health", "metrics reload"),
     ("daemon/roles", "health restart"),
     # Starts the features and connects them
-    ("daemon", "roles migrate stop daemon/lib/inflight"),
+    ("daemon", "roles migrate daemon/lib/inflight"),
 
     # A fence does not trust the daemon. It reads the quorum disks itself.
     ("fence/dm", ""),

@@ -47,5 +47,7 @@ int rf_page_cache_invalidate(const char *path);
 /* Read the first block of `device`, bypassing the page cache. The call blocks for as long as
  * the kernel queues requests. Return true if the read was submitted, even if it failed. */
 bool rf_read_through_queues(const char *device);
+/* Make the same read, and return true if it has succeeded. */
+bool rf_device_answers(const char *device);
 
 #endif

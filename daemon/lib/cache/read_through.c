@@ -9,12 +9,13 @@
 
 #define BLOCK_BYTES 65536u /* This size is a multiple of every logical block size. */
 
-bool rf_read_through_queues(const char *device)
+/* Returns 0, -errno after a failed read, or 1 if no read was submitted. */
+static int read_directly(const char *device)
 {
 	void *block = aligned_alloc(BLOCK_BYTES, BLOCK_BYTES);
 	int fd = block ? open(device, O_RDONLY | O_DIRECT | O_CLOEXEC) : -1;
 	ssize_t n = fd < 0 ? -1 : pread(fd, block, 4096, 0);
-	bool was_submitted;
+	int rc;
 
 	/*
 	 * A direct read of 4096 bytes fails with EINVAL if the device has larger logical
@@ -22,9 +23,19 @@ bool rf_read_through_queues(const char *device)
 	 */
 	if (fd >= 0 && n < 0 && errno == EINVAL)
 		n = pread(fd, block, BLOCK_BYTES, 0);
-	was_submitted = fd >= 0 && (n >= 0 || (errno != EINVAL && errno != ENOMEM));
+	rc = n >= 0 ? 0 : fd < 0 || errno == EINVAL || errno == ENOMEM ? 1 : -errno;
 	if (fd >= 0)
 		close(fd);
 	free(block);
-	return was_submitted;
+	return rc;
+}
+
+bool rf_read_through_queues(const char *device)
+{
+	return read_directly(device) <= 0;
+}
+
+bool rf_device_answers(const char *device)
+{
+	return !read_directly(device);
 }

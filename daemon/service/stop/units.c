@@ -38,15 +38,24 @@ struct unit_step {
 	const struct rf_bound_unit *running; /* A unit of that kind that has not stopped. */
 };
 
+/* Each hold is a symbolic link that leads through this descriptor. */
+static int hold_fd = -1;
+
+void rf_units_end_hold(void)
+{
+	if (hold_fd >= 0)
+		close(hold_fd);
+	hold_fd = -1;
+}
+
 void rf_units_hold(const char *volume)
 {
 	char path[PATH_MAX], target[64];
-	static int fd = -1;
 
-	if (fd < 0)
-		fd = open("/run", O_PATH | O_CLOEXEC);
+	if (hold_fd < 0)
+		hold_fd = open("/run", O_PATH | O_CLOEXEC);
 	/* Unlike /proc/PID, this path does not reappear when the process ID is reused. */
-	snprintf(target, sizeof(target), "/proc/%d/fd/%d/ringfence", (int)getpid(), fd);
+	snprintf(target, sizeof(target), "/proc/%d/fd/%d/ringfence", (int)getpid(), hold_fd);
 	snprintf(path, sizeof(path), RF_UNITS_HOLD_PREFIX "%s", volume);
 	unlink(path);
 	/* Without the hold, a unit that starts again is stopped again. */
@@ -264,12 +273,14 @@ void rf_units_stop_programs(struct rf_unit_stop *stop)
 {
 	struct unit_step s = {.stop = stop, .kind = RF_UNIT_PROGRAM};
 	const long long start_ms = rf_boot_ms();
-	long long limit_ms = (long long)(stop->kill_ns / 1000000), reply_ms = start_ms;
+	long long limit_ms = 0, reply_ms = start_ms;
 
 	for (long long kill_ms = 0;; await_unit_change(&s)) {
 		const bool has_replied = advance_unit_step(&s);
 		const long long now_ms = rf_boot_ms();
 
+		if (stop->kill_ns && *stop->kill_ns)
+			limit_ms = (long long)(*stop->kill_ns / 1000000);
 		if (has_replied) {
 			reply_ms = now_ms;
 			abandon_unkillable_programs(&s, now_ms);

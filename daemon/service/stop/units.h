@@ -18,18 +18,21 @@
 struct rf_unit_stop {
 	const char *volume;
 	/*
-	 * Holds the CLOCK_BOOTTIME time at which the programs are killed, or 0 if each unit has
-	 * its own stop timeout.
+	 * Points to the CLOCK_BOOTTIME time at which the programs are killed, which another
+	 * thread may change. If the pointer or the time is 0, each unit has its own stop
+	 * timeout.
 	 */
-	uint64_t kill_ns;
+	const _Atomic uint64_t *kill_ns;
 	rf_stop_progress_fn *on_wait; /* May be NULL. */
 	void *ctx;
 	bool has_mount_units, has_service; /* rf_units_stop_programs() sets these members. */
 	char defect[RF_STOP_TEXT_BYTES]; /* Receives why the stop was not clean; "" = it was. */
 };
 
-/* Keeps the units of the volume from starting until the calling process exits. */
+/* Keeps the units of the volume from starting until the caller exits or ends the hold. */
 void rf_units_hold(const char *volume);
+/* Ends all holds of the calling process. */
+void rf_units_end_hold(void);
 /* Returns true if the stop of a volume waits for the unit of the calling process. */
 bool rf_units_include_caller(const char *volume);
 /* Stops the programs. Returns when they have stopped, or shortly after they were killed. */

@@ -78,13 +78,16 @@ void children_end(struct machine *m)
 	}
 }
 
+/* Each volume may have one guard, which comes and goes with its leaderships. */
 uint32_t children_count(const struct machine *m)
 {
-	uint32_t n = 0;
+	uint32_t n = 0, guards = 0;
 
-	for (uint32_t i = 0; i < CHILDREN; i++)
+	for (uint32_t i = 0; i < CHILDREN; i++) {
 		n += m->child[i].kind != CHILD_NONE;
-	return n;
+		guards += m->child[i].kind != CHILD_NONE && m->child[i].is_epoch_guard;
+	}
+	return guards <= test_env->super.volumes ? n - guards : n;
 }
 
 /* Sends a packet that the daemon receives at its next poll. */
@@ -218,33 +221,55 @@ static void begin_writeback(struct machine *m, uint32_t number)
 	stop_allow_writeback(test_env, m->host, number);
 }
 
-static void serve_stop(struct machine *m, const struct hook_stop_packet *q)
+static struct child *find_epoch_guard(struct machine *m, uint32_t number)
 {
-	const uint32_t number = m->daemon->volume_state[q->order.volume].number;
+	for (struct child *c = m->child; c < m->child + CHILDREN; c++)
+		if (c->kind == CHILD_HELPER && c->fd >= 0 && c->is_epoch_guard &&
+		    c->volume == number)
+			return c;
+	return NULL;
+}
 
-	if (q->action == RF_STOP_BEGIN)
-		stop_start(test_env, m->host, number, q->order.epoch);
-	else if (q->action == RF_STOP_WRITE_BACK)
-		begin_writeback(m, number);
+static void send_guard_packet(struct machine *m, struct child *c, enum rf_guard_packet kind)
+{
+	c->guard_work = kind == RF_GUARD_RESULT ? 0 : c->guard_work;
+	send_to_daemon(m, c, &(struct rf_guard_reply){.kind = kind},
+		       sizeof(struct rf_guard_reply));
+}
+
+/* The simulated programs leave their guard no write to wait for, and leave nothing behind. */
+static void serve_guard(struct machine *m, struct child *c,
+			const struct rf_guard_epoch_request *q)
+{
+	if (!c->is_epoch_guard) {
+		send_guard_packet(m, c, RF_GUARD_RESULT);
+		return;
+	}
+	if (q->flags & (RF_GUARD_PROBE | RF_GUARD_KILL | RF_GUARD_EXIT))
+		return;
+	c->guard_work = q->flags & (RF_GUARD_STOP_UNITS | RF_GUARD_WRITE_BACK);
+	if (q->flags & RF_GUARD_END_EPOCH)
+		m->host->gate[c->volume].work.is_stopping = false;
+	if (q->flags & RF_GUARD_STOP_UNITS)
+		stop_start(test_env, m->host, c->volume, q->epoch);
+	else if (q->flags & RF_GUARD_WRITE_BACK)
+		begin_writeback(m, c->volume);
 	else
-		m->host->gate[number].work.is_stopping = false;
+		send_guard_packet(m, c, RF_GUARD_RESULT);
 }
 
 static void on_stop_report(struct machine *m, const struct rf_event *e)
 {
 	const struct work *k = &m->host->gate[e->stop.volume].work;
-	struct child *c = child_runner(m);
-	struct hook_reply r = {.kind = HOOK_STOP_REPORT,
-			       .volume = m->daemon->area_state[0]->config_index[e->stop.volume],
-			       .hook = RF_STOP_WAITING,
-			       .epoch = e->stop.epoch};
+	struct child *c = find_epoch_guard(m, e->stop.volume);
 
-	if (e->stop.is_done)
-		r.hook = RF_STOP_WRITTEN;
-	else if (k->awaits_daemon && test_env->now >= k->programs_end)
-		r.hook = RF_STOP_UNITS_STOPPED;
-	if (c)
-		send_to_daemon(m, c, &r, sizeof(r));
+	if (!c || !c->guard_work)
+		return;
+	send_guard_packet(m, c,
+			  e->stop.is_done ||
+					  (k->awaits_daemon && test_env->now >= k->programs_end)
+				  ? RF_GUARD_RESULT
+				  : RF_GUARD_PROGRESS);
 }
 
 static void on_hook_finished(struct machine *m, const struct rf_event *e)
@@ -300,8 +325,13 @@ int days_helper(struct rf_helper *h, const char *name, void (*work)(void *arg, i
 	if (!strcmp(name, RF_GUARD_NAME)) {
 		const struct rf_guard_reply greeting = {.kind = RF_GUARD_GREETING,
 							.pid = (uint32_t)c->pid};
+		const struct rf_guard_identity *id = daemon;
 
 		c->orphan = true;
+		c->is_epoch_guard = id->is_epoch;
+		for (uint32_t i = 0; i < m->daemon->config.volumes; i++)
+			if (!strcmp(m->daemon->config.volume[i].name, id->name))
+				c->volume = m->daemon->volume_state[i].number;
 		send_to_daemon(m, c, &greeting, sizeof(greeting));
 		return 0;
 	}
@@ -343,7 +373,7 @@ static void read_child_requests(struct machine *m, struct child *c)
 	union {
 		struct rf_fence_request fence;
 		struct hook_request hook;
-		struct hook_stop_packet stop;
+		struct rf_guard_epoch_request guard;
 		char room[2 * RF_HOOKS_STATE_MAX];
 	} q;
 	ssize_t n;
@@ -355,14 +385,10 @@ static void read_child_requests(struct machine *m, struct child *c)
 		return;
 	}
 	while ((n = recv(c->fd, &q, sizeof(q), MSG_DONTWAIT)) > 0) {
-		/* The simulated programs leave their guard no write to wait for. */
 		if (c->kind == CHILD_HELPER)
-			send_to_daemon(m, c, &(struct rf_guard_reply){0},
-				       sizeof(struct rf_guard_reply));
+			serve_guard(m, c, &q.guard);
 		else if (c->kind == CHILD_FENCER && n == (ssize_t)sizeof(q.fence))
 			serve_fence(m, c, &q.fence);
-		else if (c->kind == CHILD_RUNNER && q.stop.verb == HOOK_STOP)
-			serve_stop(m, &q.stop);
 		else if (c->kind == CHILD_RUNNER && q.hook.verb == HOOK_PING)
 			send_to_daemon(m, c, &(struct hook_reply){.kind = HOOK_PONG},
 				       sizeof(struct hook_reply));

@@ -41,7 +41,7 @@
 #define HOUR_NS (3600 * SECOND_NS)
 #define DAY_NS (24 * HOUR_NS)
 #define PATH_BYTES 512u
-#define CHILDREN 16u
+#define CHILDREN 24u
 #define CLIENTS 8u
 #define ARMED 64u
 #define DISK_OPS 512u
@@ -90,6 +90,8 @@ struct pending_fence_request {
 };
 
 struct child {
+	bool is_epoch_guard;
+	uint32_t guard_work; /* The step of an orderly stop that such a guard performs. */
 	enum child_kind kind;
 	int fd; /* This is the child's end of the socket, or -1 after the child has exited. */
 	ino_t daemon_end;

@@ -22,6 +22,7 @@ int __wrap_rf_helper_start(struct rf_helper *h, const char *name,
 			   void (*work)(void *arg, int socket), void *arg);
 int __wrap_rf_guard_connect(struct rf_helper *forker, const struct rf_guard_identity *id,
 			    bool *is_new);
+int __wrap_rf_job_open_directory(const char *socket);
 int __wrap_rf_restart_begin(struct daemon *d);
 int __wrap_rf_restore_checkpoint(struct daemon *d);
 void *__wrap_rf_restart_lock_checkpoint(const struct area_state *p);
@@ -88,9 +89,15 @@ int __wrap_rf_guard_connect(struct rf_helper *forker, const struct rf_guard_iden
 	struct rf_helper guard;
 
 	(void)forker;
-	(void)id;
 	*is_new = true;
-	return days_helper(&guard, RF_GUARD_NAME, NULL, NULL) ?: guard.fd;
+	return days_helper(&guard, RF_GUARD_NAME, NULL, (void *)id) ?: guard.fd;
+}
+
+/* These hosts keep no record of an epoch for their next daemon. */
+int __wrap_rf_job_open_directory(const char *socket)
+{
+	(void)socket;
+	return -1;
 }
 
 /*

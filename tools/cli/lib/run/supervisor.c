@@ -21,10 +21,12 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/job_record.h"
 #include "job.h"
 #include "ringfence/control.h"
 #include "ringfence/error.h"
 #include "supervisor.h"
+#include "tools/libringfence/internal.h"
 
 #define MS_NS 1000000ull
 #define KILL_RETRY_NS (100 * MS_NS)
@@ -35,6 +37,7 @@ struct supervisor {
 	const struct launch *launch;
 	struct ringfence *lease;
 	struct job job;
+	struct rf_volume_job record;
 	uint64_t kill_after_ns;
 	/*
 	 * Holds the CLOCK_BOOTTIME time at which the command gets SIGKILL. The value is NEVER
@@ -121,6 +124,8 @@ static int start_command(struct supervisor *s)
 		s->job.tree = *l->tree;
 	else if (!rc)
 		job_create_cgroup(&s->job.tree);
+	if (l->leftovers == LEFTOVERS_STOP)
+		rf_volume_job_begin(&s->record, s->lease->path, s->lease->volume, &s->job.tree);
 	if (!rc)
 		rc = job_start(&s->job, l->argv, l->group, l->exec_failure_code,
 			       prepare_command, s);
@@ -367,6 +372,7 @@ int supervisor_run(const struct launch *l, int parent)
 	/* The release must not consume a write error that the parent is still waiting for. */
 	if (s.detached_parent >= 0 && !s.is_lost)
 		poll(&(struct pollfd){.fd = s.detached_parent}, 1, -1);
+	rf_volume_job_end(&s.record);
 	release_lease(&s);
 	return get_exit_code(&s);
 }
