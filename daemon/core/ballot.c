@@ -38,6 +38,12 @@ void rf_ballot_update(struct rf_core *c, struct volume *v)
 	encode_own_ballot(c, v);
 }
 
+void rf_ballot_declare_numbers(struct volume *v, const struct rf_device_numbers *numbers)
+{
+	rf_assert(numbers->epoch);
+	v->ballot.record.numbers = *numbers;
+}
+
 void rf_ballot_declare_open(struct volume *v, struct rf_fence_identity fence)
 {
 	rf_assert((v->is_foreign_lease ? v->role == RF_ROLE_EXCLUDING : v->lease.opened) &&
@@ -169,6 +175,7 @@ static void start_phase_two(struct rf_core *c, struct volume *v)
 	 * The next leader needs them to check that it can fence this node (rule SAME_POINT).
 	 */
 	v->ballot.record.fence = v->local.fence.id;
+	rf_numbers_declare(c, v, v->ballot.record.instance);
 	/*
 	 * Paxos requires the value of the highest ballot read in phase 1. This node proposes
 	 * itself only if no ballot has a value.
@@ -252,6 +259,9 @@ static void handle_phase_done(struct rf_core *c, struct volume *v)
 {
 	if (v->ballot.step.phase == PHASE_TWO) {
 		handle_epoch_decided(c, v);
+	} else if (v->numbers.conflict.node) {
+		/* Phase 1 has read the ballots of a majority (rule DEVICE_NUMBERS). */
+		rf_campaign_abandon(c, v, c->hb_ns);
 	} else if (rf_campaign_is_early(c, v)) {
 		/*
 		 * This node is the target of a handover and must wait for the old leader to

@@ -50,6 +50,8 @@ void rf_ballot_update(struct rf_core *c, struct volume *v);
  * epoch.
  */
 void rf_ballot_declare_open(struct volume *v, struct rf_fence_identity fence);
+/* Set the numbers of the devices, which the next write of the ballot publishes. */
+void rf_ballot_declare_numbers(struct volume *v, const struct rf_device_numbers *numbers);
 /*
  * Restore this node's Paxos promises from an on-disk copy of its ballot. Returns false if the
  * copy is unreadable.

@@ -26,7 +26,7 @@ static uint64_t get_next_epoch(const struct volume *v)
 static bool is_eligible(const struct rf_core *c, const struct volume *v)
 {
 	return !rf_readiness_find_own_obstacle(c, v) && !RF_RULE(ABSTAINS, v->local.abstains) &&
-	       c->now >= v->holdoff.until_ns &&
+	       c->now >= v->holdoff.until_ns && !v->numbers.conflict.node &&
 	       (!v->is_foreign_lease || rf_eviction_is_wanted(c, v));
 }
 

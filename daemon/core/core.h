@@ -22,6 +22,7 @@
 #include "daemon/lib/format/obstacle.h"
 #include "daemon/lib/format/change_record.h"
 #include "daemon/lib/format/codec.h"
+#include "daemon/lib/format/device_numbers.h"
 #include "daemon/lib/format/fence_verdict.h"
 #include "checkpoint.h"
 #include "policy_types.h"
@@ -356,6 +357,8 @@ struct rf_event {
 			 * disks, in its slot and its Paxos ballot.
 			 */
 			struct rf_fence fence;
+			/* This node's numbers of the data devices; NULL = unknown. */
+			const struct rf_device_numbers *numbers;
 			/*
 			 * Longest time in seconds for which this host's kernel may delay a data
 			 * write. The node publishes it so that the next leader waits long
@@ -651,6 +654,7 @@ struct rf_core_volume {
 	struct rf_fence leader_fence;
 	/* The leader has published that its fence grants it write access for `epoch`. */
 	bool is_leader_open;
+	struct rf_number_conflict number_conflict; /* See rule DEVICE_NUMBERS. */
 	/* All epochs below this one are known to be fenced (rule LOCK_FENCED). */
 	uint64_t fenced_below;
 	bool is_removing_key; /* This node is applying rule EVICT_LEFT to the lease. */

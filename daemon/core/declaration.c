@@ -40,6 +40,7 @@ void rf_declaration_on_report(struct rf_core *c, struct volume *v, const struct 
 					.abstains = e->can.abstains,
 					.is_failing = e->can.is_failing,
 					.has_cache = e->can.has_cache};
+	rf_numbers_on_report(v, e->can.numbers);
 	rf_impairment_on_fence_report(c, v);
 	rf_lease_on_fence_report(c, v);
 }
@@ -92,6 +93,7 @@ static void update_own_ballot(struct rf_core *c, struct volume *v)
 	struct rf_fence_identity id = v->local.fence.id;
 	/* The device list can change during a leadership, but the declared server must not. */
 	bool is_declared = is_identity_known(declared) && are_devices_declared(v);
+	bool has_new_numbers;
 
 	/* A host lease always declares its opening, which frees the locks of earlier epochs. */
 	if (v->ballot.is_lost || !(is_identity_known(&id) || (v->is_own_lease && is_new_epoch)))
@@ -105,7 +107,8 @@ static void update_own_ballot(struct rf_core *c, struct volume *v)
 	if (!are_devices_declared(v))
 		v->declarations.stored_ns = UINT64_MAX;
 	rf_ballot_declare_open(v, is_declared ? *declared : id);
-	if (is_declared && !(is_new_epoch && must_publish_opening(v)))
+	has_new_numbers = rf_numbers_declare(c, v, v->leadership.epoch);
+	if (is_declared && !has_new_numbers && !(is_new_epoch && must_publish_opening(v)))
 		return;
 	rf_ballot_update(c, v);
 	rf_push(c, v, OP_BALLOT);
@@ -122,9 +125,11 @@ static void learn_declaration(struct rf_core *c, struct volume *v, uint32_t node
 	struct declaration *declaration = &v->declarations.node[node];
 	struct rf_ballot b;
 
-	rf_assert(node != c->me);
 	if (rf_ballot_decode(record, &c->super.id, v->number, node, &b) != RF_RECORD_OK ||
 	    b.seq < declaration->ballot_seq)
+		return;
+	rf_numbers_learn(c, v, node, &b.numbers);
+	if (node == c->me)
 		return;
 	declaration->ballot_seq = b.seq;
 	declaration->ballot_epoch = b.instance;
@@ -138,7 +143,7 @@ void rf_declarations_learn(struct rf_core *c, struct volume *v, const uint8_t *r
 {
 	if (rf_lease_is_active(v))
 		return;
-	rf_each_other (c, j)
+	for (uint32_t j = 1; j <= c->nodes; j++)
 		learn_declaration(c, v, j, region + (uint64_t)j * c->super.id.stride_bytes);
 }
 
@@ -176,7 +181,8 @@ static void recheck_leader(struct rf_core *c, struct volume *v)
 	if (reserves && (v->declarations.opened_epoch < v->claim.epoch ||
 			 rf_fence_devices_differ(&leader.id, &v->local.fence.id)))
 		beats = RECHECK_BEATS;
-	if ((!reserves && is_identity_known(&leader.id)) || c->heartbeat.count % beats)
+	if ((!reserves && is_identity_known(&leader.id) && !rf_numbers_are_awaited(v)) ||
+	    c->heartbeat.count % beats)
 		return;
 	/* In a pool, the ballot of any node can show that the host was evicted. */
 	if (v->is_foreign_lease)
@@ -199,6 +205,7 @@ static bool may_declare_open(const struct volume *v)
 void rf_declaration_advance(struct rf_core *c, struct volume *v)
 {
 	check_server_unchanged(c, v);
+	rf_numbers_advance(c, v);
 	if (v->declarations.stored_ns == UINT64_MAX && rf_push_is_durable(c, &v->io.ballot))
 		v->declarations.stored_ns = c->now;
 	if (may_declare_open(v))

@@ -44,6 +44,7 @@
 #include "maintenance.h"
 #include "migrate.h"
 #include "next_timeout.h"
+#include "numbers.h"
 #include "overwrite.h"
 #include "peers.h"
 #include "policy.h"
@@ -81,6 +82,7 @@ struct volume {
 	struct failure_detector detector; /* failure_detector.c */
 	struct local_fence local;         /* declaration.c */
 	struct declarations declarations; /* declaration.c */
+	struct numbers numbers;           /* numbers.c */
 	struct self_repair repair;        /* self_repair.c */
 	struct volume_rollback rollback;  /* rollback.c */
 

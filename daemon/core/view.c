@@ -119,6 +119,7 @@ void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_vol
 		.annex = v->commit.annex.data,
 		.annex_bytes = v->commit.annex.bytes,
 	};
+	out->number_conflict = v->numbers.conflict;
 	out->is_leader_open = out->has_leader &&
 			      rf_declaration_of_leader(c, v, &out->leader_fence) &&
 			      v->declarations.opened_epoch == v->claim.epoch;

@@ -92,6 +92,25 @@ static void check_pool_host(struct volume_state *m, const struct rf_core_volume 
 	rf_unsafe_set(m, RF_UNSAFE_MISMATCH, text);
 }
 
+static void check_device_numbers(struct volume_state *m, const struct rf_number_conflict *c)
+{
+	char text[RF_CTL_TEXT_BYTES] = "";
+
+	if (c->own_number)
+		snprintf(
+			text, sizeof(text),
+			"Device %u of this host was device %u when node %u became leader. List "
+			"the devices in that order, and restart ringfenced",
+			c->own_number, c->valid_number, c->node);
+	else if (c->node)
+		snprintf(text, sizeof(text),
+			 "Node %u has renumbered the devices. Copy its list and `numbering = "
+			 "%u` to this host, and restart ringfenced",
+			 c->node, c->numbering);
+	if (rf_unsafe_set(m, RF_UNSAFE_NUMBERS, text))
+		rf_volume_update_eligibility(m);
+}
+
 void rf_fence_mismatch_check(struct volume_state *m)
 {
 	char text[RF_CTL_TEXT_BYTES] = "";
@@ -102,6 +121,7 @@ void rf_fence_mismatch_check(struct volume_state *m)
 		check_pool_host(m, &v);
 		return;
 	}
+	check_device_numbers(m, &v.number_conflict);
 	/*
 	 * While the volume has no leader, keep any warning that this node's fence configuration
 	 * differs from that of the last leader. The warning explains why this node does not

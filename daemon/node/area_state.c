@@ -47,6 +47,7 @@ static void dispatch_capabilities(struct volume_state *m)
 	e.can.can = m->capabilities;
 	e.can.fence = m->fence;
 	e.can.fence.is_unsafe = rf_unsafe_is_refused(m);
+	e.can.numbers = &m->numbers;
 	e.can.held_s = m->max_inflight_s;
 	e.can.has_cache = m->has_cache;
 	e.can.is_failing = (m->fence_unavailable && m->fence_error[0]) ||

@@ -166,6 +166,7 @@ struct volume_state {
 	uint32_t capabilities;
 	/* The fence that this node uses for the volume, as announced to the other nodes. */
 	struct rf_fence fence;
+	struct rf_device_numbers numbers; /* The LUN that each device number means here. */
 	/*
 	 * The longest time in seconds for which this host's kernel may delay a write to the
 	 * volume. Other nodes wait this long after this node's lease has expired (rule HELD).

@@ -23,6 +23,7 @@ enum rf_unsafe_source {
 	 * it flushes the page cache.
 	 */
 	RF_UNSAFE_CACHE,
+	RF_UNSAFE_NUMBERS, /* This host numbers the devices differently than the last leader. */
 	RF_UNSAFE_SEPARATE, /* The leader's reservation is not visible from this host. */
 	/*
 	 * The leader uses a different fence than this node. This node may still campaign,

@@ -11,6 +11,7 @@
 
 #include "added_devices.h"
 #include "daemon/lib/area/configured.h"
+#include "daemon/lib/area/device_id.h"
 #include "daemon/lib/config/fence_args.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/sys/clock.h"
@@ -23,7 +24,9 @@
 
 struct prepared_list {
 	bool has_added;
-	uint64_t epoch; /* The epoch in which the added devices were fenced, or 0. */
+	bool is_led;         /* This node led the volume when the reload began. */
+	bool has_renumbered; /* A LUN gets another number. */
+	uint64_t epoch;      /* The epoch in which the added devices were fenced, or 0. */
 	uint8_t fence_digest[DIGEST_BYTES]; /* The digest of the new fence settings. */
 };
 
@@ -66,6 +69,8 @@ static const char *find_switch_blocker(struct daemon *d)
 void rf_device_change_begin(struct rf_device_change *change, struct daemon *d)
 {
 	snprintf(change->blocker, sizeof(change->blocker), "%s", find_switch_blocker(d) ?: "");
+	for (uint32_t i = 0; i < d->config.volumes; i++)
+		change->volume[i].is_led = d->volume_state[i].role == RF_ROLE_ACTIVE;
 }
 
 static void count_key_change(void *arg, const struct rf_config_key_change *c)
@@ -173,15 +178,48 @@ static int check_areas_open(const struct rf_config *loaded, char *err, size_t er
 	return rc;
 }
 
+/* A standby may correct its order, but a leader must keep it (rule DEVICE_NUMBERS). */
+static int check_numbers_kept(struct prepared_list *list, const struct volume_state *m,
+			      const struct rf_config *loaded, char *err, size_t err_bytes)
+{
+	const uint32_t index = rf_config_find_volume(loaded, rf_config_of(m)->name);
+	const struct rf_config_volume *v = &loaded->volume[index];
+	struct rf_device_numbers numbers = {0};
+	struct rf_number_conflict c;
+	char id[RF_DEVICE_ID_BYTES];
+
+	list->has_renumbered = false;
+	if (index == loaded->volumes || v->is_pool || v->numbering != m->numbers.numbering)
+		return 0;
+	numbers.numbering = v->numbering;
+	for (uint32_t i = 0; i < v->devices; i++) {
+		rf_device_id_of_path(id, rf_config_device(loaded, v, i));
+		rf_device_numbers_set(&numbers, i, id);
+	}
+	list->has_renumbered = rf_device_numbers_conflict(&numbers, &m->numbers, &c);
+	if (!list->has_renumbered || !list->is_led)
+		return 0;
+	return rf_errmsg(
+		err, err_bytes, -EINVAL,
+		"volume %s: %s would become device %u, but programs use it as device %u. "
+		"Restore the list, and use `ringfence change --device-add` or "
+		"`--device-remove`",
+		v->name, rf_config_device(loaded, v, c.own_number - 1), c.own_number,
+		c.valid_number);
+}
+
 int rf_device_change_prepare(struct rf_device_change *change, const struct daemon *d,
 			     const struct rf_config *loaded,
 			     const struct rf_fencer_handover *to, char *err, size_t err_bytes)
 {
 	struct daemon *next;
-	int rc;
+	int rc = 0;
 
-	if (!is_switch_wanted(&d->config, loaded))
-		return 0;
+	for (uint32_t i = 0; !rc && i < d->config.volumes; i++)
+		rc = check_numbers_kept(&change->volume[i], &d->volume_state[i], loaded, err,
+					err_bytes);
+	if (rc || !is_switch_wanted(&d->config, loaded))
+		return rc;
 	if (*change->blocker)
 		return rf_errmsg(err, err_bytes, -EAGAIN,
 				 "The device lists cannot change now because %s. Repeat the "
@@ -212,14 +250,18 @@ int rf_device_change_prepare(struct rf_device_change *change, const struct daemo
 	return rc ? rc : 1;
 }
 
-/* Returns true if this node leads in an epoch in which it has not fenced the added devices. */
-static bool has_unfenced_devices(const struct prepared_list *lists, const struct daemon *d,
-				 uint32_t volume)
+/*
+ * Returns true if this node leads in an epoch that cannot continue with the prepared list,
+ * because it has not fenced the added devices or uses other numbers.
+ */
+static bool is_epoch_unprepared(const struct prepared_list *lists, const struct daemon *d,
+				uint32_t volume)
 {
 	const struct rf_checkpoint_volume *l =
 		rf_checkpoint_leadership(d->restart->checkpoint, volume);
 
-	return lists[volume].has_added && l->active && l->epoch != lists[volume].epoch;
+	return l->active && (lists[volume].has_renumbered ||
+			     (lists[volume].has_added && l->epoch != lists[volume].epoch));
 }
 
 /*
@@ -238,7 +280,7 @@ static void save_prepared_lists(struct daemon *d)
 
 		if (!rf_config_has_only_reservation(&d->config.volume[i]) ||
 		    !memcmp(saved->fence_digest, committed[i].fence_digest, DIGEST_BYTES) ||
-		    has_unfenced_devices(committed, d, led))
+		    is_epoch_unprepared(committed, d, led))
 			continue;
 		/* The fencer is not inherited. Its exit leaves the reservations in place. */
 		rf_fencer_set_checkpoint(d->volume_state[i].fencer, NULL);
@@ -256,7 +298,7 @@ const char *rf_device_change_commit(const struct rf_device_change *change, struc
 	if (blocker)
 		return blocker;
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		if (has_unfenced_devices(change->volume, d, i))
+		if (is_epoch_unprepared(change->volume, d, i))
 			return "the leadership changed during the reload";
 	memcpy(committed, change->volume, d->config.volumes * sizeof(*committed));
 	rf_restart_before_exit(save_prepared_lists);

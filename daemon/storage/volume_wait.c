@@ -26,6 +26,7 @@ struct device_check_reply {
 	int32_t rc;
 	char text[TEXT_BYTES];
 	struct rf_fence_identity list;
+	struct rf_device_numbers numbers;
 };
 
 struct rf_volume_wait {
@@ -38,11 +39,13 @@ struct rf_volume_wait {
 };
 
 static int check_volume_devices(const struct daemon *d, uint32_t volume, char text[TEXT_BYTES],
-				struct rf_fence_identity *list)
+				struct rf_fence_identity *list,
+				struct rf_device_numbers *numbers)
 {
 	const struct rf_config_volume *v = &d->config.volume[volume];
 	int rc;
 
+	*numbers = (struct rf_device_numbers){.numbering = v->numbering};
 	if (!v->device[0] || rf_config_find_fence(v, RF_CAP_USES_SERVER))
 		return 0;
 	rc = rf_area_check_volume_devices(
@@ -51,11 +54,15 @@ static int check_volume_devices(const struct daemon *d, uint32_t volume, char te
 	*list = (struct rf_fence_identity){0};
 	for (uint32_t i = 0; !rc && i < v->devices; i++) {
 		const uint64_t before = list->device_digest;
+		char id[RF_DEVICE_ID_BYTES];
 
-		rf_device_list_add_path(list, rf_config_device(&d->config, v, i));
+		rf_device_id_of_path(id, rf_config_device(&d->config, v, i));
+		rf_device_list_add(list, id);
 		if (v->is_pool)
 			d->volume_state[volume].area_state->lun_digest[i] =
 				list->device_digest - before;
+		else
+			rf_device_numbers_set(numbers, i, id);
 	}
 	return rc;
 }
@@ -65,7 +72,7 @@ static void handle_device_request(struct rf_helper_server *server,
 {
 	struct device_check_reply *a = server->reply;
 
-	a->rc = check_volume_devices(server->ctx, q->key, a->text, &a->list);
+	a->rc = check_volume_devices(server->ctx, q->key, a->text, &a->list, &a->numbers);
 }
 
 static void serve_device_requests(void *daemon, int socket)
@@ -125,6 +132,7 @@ static void on_device_reply(void *ctx, const struct rf_helper_request *q, int fd
 	m->device_missing[0] = 0;
 	a->list.server = m->fence.id.server;
 	m->fence.id = a->list;
+	m->numbers = a->numbers;
 	rf_volume_update_eligibility(m);
 }
 
@@ -142,7 +150,9 @@ int rf_volume_wait_start(struct daemon *d)
 	bool any = false;
 
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
-		if (check_volume_devices(d, i, text, &d->volume_state[i].fence.id) != 0)
+		struct volume_state *m = &d->volume_state[i];
+
+		if (check_volume_devices(d, i, text, &m->fence.id, &m->numbers) != 0)
 			set_device_missing(d, i, text);
 		any |= needs_device_checks(d, i);
 	}

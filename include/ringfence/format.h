@@ -491,6 +491,7 @@ struct rf_disk_epoch {
  * this node and the others.
  */
 #define RF_SERVER_SEPARATE 0xffffffffffffffffull
+#define RF_DEVICE_TAG_BYTES 2
 
 /*
  * A ballot record holds one node's Disk Paxos state for the leader election of one volume. Each
@@ -533,7 +534,16 @@ struct rf_disk_ballot {
 	 * leader; 0 = none.
 	 */
 	__le64 opened_epoch;
-	__u8 reserved[356];
+	/*
+	 * The next fields bind the number of each data device to a LUN (rule DEVICE_NUMBERS).
+	 * Releases up to 0.5.0 leave them zero.
+	 */
+	__le64 numbers_epoch; /* The epoch for which they were declared; 0 = none. */
+	__le32 numbering;     /* The value of the key `numbering` in the configuration. */
+	__le32 tag_types;     /* Has one bit for each type and length of identifier in use. */
+	/* A hash of the identifier of each device, in the order of the list; zero = unknown. */
+	__u8 device_tags[RF_DEVICES_MAX][RF_DEVICE_TAG_BYTES];
+	__u8 reserved[84];
 	__le32 crc;
 } __attribute__((packed));
 

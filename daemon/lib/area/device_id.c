@@ -328,6 +328,11 @@ static bool is_global_id(const char *name)
 	return false;
 }
 
+static uint32_t hash_name_type(const char *name)
+{
+	return rf_crc32c(name, TYPE_LENGTH) + (uint32_t)strcspn(name, "/");
+}
+
 /*
  * Adds a device to the checksum (digest) of a list of devices. The digest is a sum of one value
  * per device, so the order of the devices does not matter.
@@ -349,17 +354,30 @@ void rf_device_list_add(struct rf_fence_identity *list, const char *id)
 	 * equal for two different lists of consecutively numbered LUNs.
 	 */
 	list->device_digest += crc * crc * (2 * crc + 1);
-	list->name_types += rf_crc32c(name, TYPE_LENGTH) + (uint32_t)strcspn(name, "/");
+	list->name_types += hash_name_type(name);
 }
 
-void rf_device_list_add_path(struct rf_fence_identity *list, const char *path)
+void rf_device_numbers_set(struct rf_device_numbers *numbers, uint32_t index, const char *id)
+{
+	char name[RF_DEVICE_ID_BYTES];
+	uint32_t tag;
+
+	rf_device_canonical_name(name, id);
+	if (!is_global_id(name))
+		return;
+	tag = rf_crc32c(name, strlen(name)) % UINT16_MAX + 1;
+	numbers->tag[index][0] = (uint8_t)(tag >> 8);
+	numbers->tag[index][1] = (uint8_t)tag;
+	numbers->tag_types |= 1u << hash_name_type(name) % 31;
+}
+
+void rf_device_id_of_path(char id[RF_DEVICE_ID_BYTES], const char *path)
 {
 	int fd = open(path, O_PATH | O_CLOEXEC);
-	char id[RF_DEVICE_ID_BYTES] = "";
 
+	*id = 0;
 	if (fd >= 0) {
 		rf_device_id(id, fd);
 		close(fd);
 	}
-	rf_device_list_add(list, id);
 }

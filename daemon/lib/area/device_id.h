@@ -48,9 +48,9 @@ bool rf_device_page83_has_id(const uint8_t *page, size_t bytes, const char *mode
  * its ID is left out of the checksum.
  */
 void rf_device_list_add(struct rf_fence_identity *list, const char *id);
-/*
- * Add the device at `path` to the digest of a device list. This reads sysfs, so it may block.
- */
-void rf_device_list_add_path(struct rf_fence_identity *list, const char *path);
+/* Bind position `index` of a list to a device ID. An ID that is not global is ignored. */
+void rf_device_numbers_set(struct rf_device_numbers *numbers, uint32_t index, const char *id);
+/* Store the ID of the device at `path`, or "". This reads sysfs, so it may block. */
+void rf_device_id_of_path(char id[RF_DEVICE_ID_BYTES], const char *path);
 
 #endif

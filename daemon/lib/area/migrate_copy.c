@@ -9,6 +9,7 @@ struct rf_ballot rf_migrate_make_ballot(uint64_t epoch, uint32_t node, struct rf
 {
 	return (struct rf_ballot){.seq = old.seq + 1,
 				  .fence = old.fence,
+				  .numbers = old.numbers,
 				  .instance = epoch ? epoch + 1 : 0,
 				  .mbal = epoch ? 1u << RF_BALLOT_NODE_BITS | node : 0};
 }

@@ -62,6 +62,8 @@ struct rf_config_volume {
 	/* A node may lead although it cannot reach this many devices. 0 requires all devices.
 	 */
 	uint32_t missing_devices;
+	/* Counts the deliberate changes of the devices' numbers (rule DEVICE_NUMBERS). */
+	uint32_t numbering;
 	/* The administrator accepts an array without a test, or one that loses its keys. */
 	bool accepts_untested_array, accepts_key_loss;
 	char gate[RF_NAME_BYTES];

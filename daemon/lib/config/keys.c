@@ -43,6 +43,8 @@ const struct config_key rf_config_keys[] = {
 	{SECTION_VOLUME, "device", TYPE_LIST, 0, 0, 0, 0, rf_value_add_device, NULL},
 	{SECTION_VOLUME, "missing-devices", TYPE_NUMBER, VOLUME_FIELD(missing_devices), 0, 63,
 	 NULL, NULL},
+	{SECTION_VOLUME, "numbering", TYPE_NUMBER, VOLUME_FIELD(numbering), 0, 65535, NULL,
+	 NULL},
 	{SECTION_VOLUME, "area", TYPE_LIST, 0, 0, 0, 0, rf_value_add_area_disk, NULL},
 	{SECTION_VOLUME, "gate", TYPE_NAME, VOLUME_FIELD(gate), 0, 0, NULL, NULL},
 	{SECTION_VOLUME, "group", TYPE_NAME, VOLUME_FIELD(group), 0, 0, NULL, NULL},

@@ -152,11 +152,19 @@ struct rf_fence_identity {
 	uint32_t name_types, device_count;
 };
 
+/* Binds the numbers of a volume's data devices to LUNs. See struct rf_disk_ballot. */
+struct rf_device_numbers {
+	uint64_t epoch;
+	uint32_t numbering, tag_types;
+	uint8_t tag[RF_DEVICES_MAX][RF_DEVICE_TAG_BYTES];
+};
+
 struct rf_ballot {
 	uint64_t seq, instance, mbal, bal, value_incarnation;
 	uint32_t value_node;
 	struct rf_fence_identity fence;
 	uint64_t opened_epoch;
+	struct rf_device_numbers numbers;
 };
 
 struct rf_state {

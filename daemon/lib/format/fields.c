@@ -183,6 +183,12 @@ static const struct rf_field ballot_fields[] = {
 	FENCE(name_types, HEX),
 	FENCE(device_count, UINT),
 	B(opened_epoch, U64),
+#define NUMBERS(member, as, kind) \
+	F(rf_disk_ballot, member, rf_ballot, numbers.as, #member, kind)
+	NUMBERS(numbers_epoch, epoch, U64),
+	NUMBERS(numbering, numbering, UINT),
+	NUMBERS(tag_types, tag_types, HEX),
+	NUMBERS(device_tags, tag, TAGS),
 	N(rf_disk_ballot, reserved, "reserved", RESERVED),
 	{0},
 };

@@ -43,6 +43,7 @@ enum rf_field_type {
 	RF_FIELD_NODES,   /* The field is a bitmap in which bit 0 is node 1. */
 	RF_FIELD_VOLUMES, /* The field is a bitmap in which bit 0 is volume 0. */
 	RF_FIELD_ANNEX,   /* The field is the start of an annex (ringfence/annex.h). */
+	RF_FIELD_TAGS,    /* The field is an array of device tags. */
 	/*
 	 * RF_FIELD_ZERO and RF_FIELD_RESERVED describe unused bytes of an on-disk record. These
 	 * bytes have no member in the C struct into which the record is decoded.

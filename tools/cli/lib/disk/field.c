@@ -131,6 +131,20 @@ static void format_enum_field(char text[FIELD_TEXT_BYTES], const struct rf_field
 			 field_value(f, raw));
 }
 
+/* Lists the tags up to the last known one. */
+static void format_tags_field(char text[FIELD_TEXT_BYTES], const struct rf_field *f,
+			      const void *raw)
+{
+	const uint8_t *tag = field_data(f, raw);
+	unsigned end = f->bytes;
+
+	while (end && !tag[end - 1] && !tag[end - 2])
+		end -= RF_DEVICE_TAG_BYTES;
+	strcpy(text, "none");
+	for (unsigned i = 0; i < end; i += RF_DEVICE_TAG_BYTES)
+		text += sprintf(text, "%s%02x%02x", i ? "," : "", tag[i], tag[i + 1]);
+}
+
 /* Lists the stopped services, all of which are in the state record itself. */
 static void format_annex_field(char text[FIELD_TEXT_BYTES], const struct rf_disk_state *s)
 {
@@ -175,6 +189,9 @@ void field_format_text(char text[FIELD_TEXT_BYTES], const struct rf_field *f, co
 		break;
 	case RF_FIELD_VOLUMES:
 		format_bitmap_field(text, FIELD_TEXT_BYTES, f, raw, 0);
+		break;
+	case RF_FIELD_TAGS:
+		format_tags_field(text, f, raw);
 		break;
 	case RF_FIELD_ANNEX:
 		format_annex_field(text, raw);
