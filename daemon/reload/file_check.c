@@ -13,6 +13,7 @@
 
 #include "daemon/hooks/client.h"
 #include "daemon/lib/area/configured.h"
+#include "daemon/lib/format/fence_caps.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/lib/sys/clock.h"
@@ -105,7 +106,11 @@ static bool is_new_and_missing(const char *path, const char *copy)
 static const char *find_missing_path(const struct rf_config *c, const char *copy)
 {
 	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++) {
-		for (uint32_t i = 0; i < v->devices; i++)
+		/* Only the NBD server needs the additional devices of its volume. */
+		const uint32_t needed =
+			rf_config_find_fence(v, RF_CAP_USES_SERVER) ? !!v->devices : v->devices;
+
+		for (uint32_t i = 0; i < needed; i++)
 			if (is_new_and_missing(rf_config_device(c, v, i), copy))
 				return rf_config_device(c, v, i);
 		for (uint32_t i = 0; i < c->area[v->area].disks; i++)

@@ -183,6 +183,8 @@ E2E_TESTS := \
 	tests/e2e/path-holds.sh \
 	tests/e2e/pool-added-lun.sh \
 	tests/e2e/volume-added-lun.sh \
+	tests/e2e/volume-device-numbers.sh \
+	tests/e2e/volume-devices.sh \
 	tests/e2e/added-lun-races.sh \
 	tests/e2e/pool-and-volume.sh \
 	tests/e2e/pool-lease.sh \

@@ -233,6 +233,18 @@ static enum rf_step_result open_device(const char *volume, unsigned n,
 	return open_mapped_device(volume, n, d->path, text);
 }
 
+/* No fence covers a device that a reload has removed from the list. */
+static enum rf_step_result remove_unlisted_maps(const char *volume, unsigned count, char *text)
+{
+	for (unsigned n = (unsigned)read_volume_number(volume, "count"); n > count; n--) {
+		mark_missing(volume, n);
+		if (step_map_remove(volume, n, text))
+			return RF_STEP_FAILED;
+		unlink(step_device_record(volume, n, "map"));
+	}
+	return RF_STEP_OK;
+}
+
 enum rf_step_result rf_devices_start(const char *volume, char text[RF_STEP_TEXT_BYTES])
 {
 	struct volume_devices l;
@@ -249,6 +261,7 @@ enum rf_step_result rf_devices_start(const char *volume, char text[RF_STEP_TEXT_
 		return step_fail(text, "%s: The devices were cut off while they were opened.",
 				 volume);
 	}
+	result = result ?: remove_unlisted_maps(volume, l.count, text);
 	if (result)
 		return result;
 	fprintf(stderr, "%s: Opened the devices in " STEP_LINKS_DIR "/%s.\n", volume, volume);

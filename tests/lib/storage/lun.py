@@ -129,6 +129,7 @@ class Lun:
         self.write_us = 0  # The back end needs this time for each write, and takes one at a time.
         self.busy_until = 0
         self.stalling_nodes: set[int] = set()  # The writes of these nodes stall in the back end.
+        self.may_release = False  # The test removes this LUN from its volume.
         self.stalled: list[Callable[[], None]] = []  # These complete the stalled writes, and then their aborts.
 
     def replicate(self, node: int) -> "Lun":
@@ -173,7 +174,8 @@ class Lun:
         node, now = self.nodes[nexus], read_clock()
         before = [self.get_key(other) for other in range(len(self.nodes))] if "read" not in command.name else []
         delay_us = self.model.lun_execute(self.target, now, nexus, command.buffer)
-        if misuse := self.model.lun_get_misuse(self.target):
+        misuse = self.model.lun_get_misuse(self.target)
+        if misuse and not (self.may_release and b"released the reservation" in misuse):
             self.judge.report("misuse", f"node {node}, {command.name}: {misuse.decode()}")
         changes = [(self.nodes[other], key, self.get_key(other)) for other, key in enumerate(before)
                    if key != self.get_key(other)]

@@ -48,8 +48,11 @@ int area_key_update_here(bool dry_run)
 		for (uint32_t d = 0; d < current.disks; d++)
 			paths[d] = current.disk[d];
 		if (!dry_run)
-			rc = config_edit_list(c, &(struct list_edit){c->volume[i].name, true,
-								     current.disks, paths});
+			rc = config_edit_list(c,
+					      &(struct list_edit){.section = c->volume[i].name,
+								  .is_area = true,
+								  .count = current.disks,
+								  .paths = paths});
 		if (!rc)
 			note("%s: `area` of %s %s the new quorum disks.", hosts_local()->name,
 			     c->volume[i].name, dry_run ? "would name" : "now names");

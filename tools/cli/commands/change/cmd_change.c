@@ -24,10 +24,14 @@ static const struct opt opts[] = {
 	{"disks", "DEVICES",
 	 "Move the area to these 1, 3 or 5 quorum disks, separated by commas", OPT_TEXT,
 	 &request.disks, &change_requested},
-	{"device-add", "DEVICE", "Add a data LUN to the pool on all hosts", OPT_PATH,
+	{"device-add", "DEVICE", "Add a data LUN to the volume or pool on all hosts", OPT_PATH,
 	 &devices.add, NULL},
-	{"device-remove", "DEVICE", "Remove an unused data LUN from the pool on all hosts",
+	{"device-remove", "DEVICE",
+	 "Remove an unused data LUN from the volume or pool on all hosts. With --device-add, "
+	 "the new LUN gets its number",
 	 OPT_PATH, &devices.remove, NULL},
+	{"renumber", NULL, "Let --device-remove lower the numbers of the devices that follow",
+	 OPT_FLAG, &devices.renumbers, NULL},
 	{"volume-add", "NAME", "Add a volume (repeatable)", OPT_LIST, &request.add,
 	 &change_requested},
 	{"volume-remove", "NAME",
@@ -138,18 +142,18 @@ static int run_change(int argc, char **argv)
 
 	change_requested |= request.has_nodes || request.has_history || request.has_state ||
 			    memchr(request.timing_given, 1, sizeof(request.timing_given));
-	if ((changes_devices || is_local) &&
-	    (change_requested || request.finish || request.abandon || request.offline ||
-	     argc > 1 || (devices.add && devices.remove)))
+	if ((changes_devices || is_local) && (change_requested || request.finish ||
+					      request.abandon || request.offline || argc > 1))
 		return fail(RF_EXIT_USAGE,
 			    "--device-add, --device-remove and --local cannot be combined with "
 			    "other changes. Run a separate command for each.");
-	devices.pool = argc ? argv[0] : disk_volume;
+	if (devices.renumbers && (!devices.remove || devices.add))
+		return fail(RF_EXIT_USAGE, "--renumber applies only to --device-remove alone.");
+	devices.section = argc ? argv[0] : disk_volume;
 	devices.dry_run = request.dry_run;
 	devices.yes = request.yes;
 	if (changes_devices)
-		return is_local ? pool_devices_change_here(&devices)
-				: pool_devices_change(&devices);
+		return is_local ? devices_change_here(&devices) : devices_change(&devices);
 	if (is_local)
 		return area_key_update_here(request.dry_run);
 	request.keeps_settings = !change_requested;

@@ -9,20 +9,39 @@
 
 #include "tools/cli/lib/hosts/hosts.h"
 
-/* pool_devices.c */
-
 struct device_request {
-	const char *pool;         /* NULL selects the only pool. */
-	const char *add, *remove; /* Exactly one of them is not NULL. */
-	bool dry_run, yes;
+	const char
+		*section; /* The volume or pool. NULL selects the only pool, or else volume. */
+	const char *add, *remove; /* One is not NULL. Both replace a device of a volume. */
+	bool renumbers, dry_run, yes;
 };
 
-/* Adds or removes a data LUN on all hosts. */
-int pool_devices_change(const struct device_request *request);
+/* device_hosts.c */
+
+/* Adds, removes or replaces a data LUN on all hosts. */
+int devices_change(const struct device_request *request);
+
+/* device_step.c */
+
 /*
- * Changes this host's list, and waits until the daemon uses it. A dry run only checks the LUN.
+ * Changes this host's list, and waits until the daemon uses it. A dry run only checks the LUNs.
  */
-int pool_devices_change_here(const struct device_request *request);
+int devices_change_here(const struct device_request *request);
+
+/* device_checks.c */
+
+/* Finds the volume or pool that a request names. */
+int devices_find_section(const struct device_request *request,
+			 const struct rf_config_volume **section);
+/* Returns the index of a LUN in the list of `v`, or v->devices if it is not listed. */
+uint32_t devices_find_lun(const struct rf_config_volume *v, const char *path);
+/* Returns true if a new list ends the leadership of a volume. */
+bool devices_change_ends_epoch(const struct rf_config_volume *v, bool renumbers);
+/* Checks that this host can make the change. */
+int devices_check_change(const struct device_request *request,
+			 const struct rf_config_volume *v);
+/* Fails if the device has the label of an LVM physical volume. */
+int devices_check_not_physical_volume(const char *path);
 
 /* area_key.c */
 

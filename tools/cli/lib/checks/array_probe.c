@@ -56,15 +56,28 @@ static void add_registered_key(struct array_probe *t, uint64_t key)
 		t->key[t->keys++] = key;
 }
 
-bool array_probe_has_pool_key(const struct array_probe *t, const struct rf_super *pool,
-			      uint32_t node)
+/* Node 0 matches all nodes. */
+static bool has_key(const struct array_probe *t, const struct rf_super *area, uint32_t volume,
+		    uint32_t node)
 {
 	for (const uint64_t *key = t->key; key < t->key + t->keys; key++)
-		if (rf_pr_key_same(*key, rf_pr_key(rf_pr_tag(rf_super_origin(pool), 0),
+		if (rf_pr_key_same(*key, rf_pr_key(rf_pr_tag(rf_super_origin(area), volume),
 						   node ?: rf_pr_key_node(*key),
 						   rf_pr_key_epoch(*key))))
 			return true;
 	return false;
+}
+
+bool array_probe_has_pool_key(const struct array_probe *t, const struct rf_super *pool,
+			      uint32_t node)
+{
+	return has_key(t, pool, 0, node);
+}
+
+bool array_probe_has_volume_key(const struct array_probe *t, const struct rf_super *area,
+				uint32_t volume)
+{
+	return has_key(t, area, volume, 0);
 }
 
 static void record_fact(struct array_probe *t, const char *name, unsigned value)

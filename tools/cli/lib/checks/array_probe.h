@@ -68,8 +68,11 @@ int array_probe_check_fenced(struct array_probe *t, const struct rf_array *array
 void array_block_signals(sigset_t *before);
 /* Runs the probe, which only reads, and stores its findings without printing them. */
 void array_probe_run(struct array_probe *t, const char *device, bool is_pool);
-/* Returns true if the device has the key of this node of the pool. Node 0 matches all nodes. */
+/* Returns true if the device has the key of this node of the pool. */
 bool array_probe_has_pool_key(const struct array_probe *t, const struct rf_super *pool,
 			      uint32_t node);
+/* Returns true if the device has a key of the volume with this number. A pool has number 0. */
+bool array_probe_has_volume_key(const struct array_probe *t, const struct rf_super *area,
+				uint32_t volume);
 
 #endif

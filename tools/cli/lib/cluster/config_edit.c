@@ -94,6 +94,7 @@ struct list_editor {
 	const char *key;
 	/* The numbers of old entries that follow, and of new entries that have been written. */
 	uint32_t remaining, written;
+	bool has_written_numbering;
 };
 
 /* Copies a line of the list. If it has an obsolete entry, the others get lines of their own. */
@@ -129,10 +130,16 @@ static char *edit_list_file(void *editor, const char *text)
 
 		if (!follow_section(line, e->edit->section, &is_inside) && is_inside && value)
 			edit_list_line(e, out, line, value);
-		else
+		else if (!is_inside || !e->edit->sets_numbering ||
+			 !config_find_value(line, "numbering"))
 			fprintf(out, "%s%s", line, rest || is_inside ? "\n" : "");
 		for (; is_inside && !e->remaining && e->written < e->edit->count; e->written++)
 			fprintf(out, "%s = %s\n", e->key, e->edit->paths[e->written]);
+		if (is_inside && !e->remaining && e->edit->sets_numbering &&
+		    e->edit->numbering && !e->has_written_numbering) {
+			fprintf(out, "numbering = %u\n", e->edit->numbering);
+			e->has_written_numbering = true;
+		}
 	}
 	free(copy);
 	return check_alloc(fclose(out) ? NULL : result);
@@ -163,12 +170,14 @@ int config_edit_list(const struct rf_config *config, const struct list_edit *edi
 	const struct rf_config_volume *v =
 		&config->volume[rf_config_find_volume(config, edit->section)];
 	const struct rf_config_area *area = &config->area[v->area];
-	struct list_editor e = {edit, "device", v->devices, 0};
+	struct list_editor e = {.edit = edit, .key = "device", .remaining = v->devices};
 
 	/* Without the key, the area is on the volume's device. */
 	if (edit->is_area)
-		e = (struct list_editor){edit, "area",
-					 strcmp(area->disk[0], v->device) ? area->disks : 0, 0};
+		e = (struct list_editor){
+			.edit = edit,
+			.key = "area",
+			.remaining = strcmp(area->disk[0], v->device) ? area->disks : 0};
 	return config_edit_files(config, edit_list_file, verify_list, &e);
 }
 

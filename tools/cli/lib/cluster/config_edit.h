@@ -30,7 +30,9 @@ struct list_edit {
 	const char *section;
 	bool is_area;
 	uint32_t count;
-	const char *const *paths; /* The new list. Retained paths must be in their old order. */
+	const char *const *paths; /* The new list. */
+	bool sets_numbering; /* The same edit sets the key `numbering`. 0 removes that key. */
+	uint32_t numbering;
 };
 
 /* Sets a list of paths. Returns an exit code. */

@@ -244,7 +244,7 @@ int fence_check_on_joining_host(const struct rf_config_volume *v, const char *de
 			    "could not fence other hosts. Check the access rights of this host "
 			    "on the array.",
 			    device);
-	if (v->is_pool && !array_probe_has_pool_key(&t, area, 0))
+	if (v->is_pool && !array_probe_has_volume_key(&t, area, 0))
 		return fail(RF_EXIT_UNSAFE,
 			    "%s: This host does not see the reservation key of any member of "
 			    "the pool. Check `ringfence status` on a member. If it shows no "
