@@ -128,6 +128,8 @@ static void begin_work_if_ready(struct rf_volume_stop *s, uint64_t now_ns)
 	if (s->step == RF_EPOCH_STEP_NONE) {
 		rf_epoch_enter(s, hook.hook.epoch);
 		rf_stop_set_step(s, RF_EPOCH_STEP_WATCH);
+		if (!rf_epoch_guard_watches(s))
+			rf_epoch_guard_dismiss(s);
 	}
 	if (s->step == RF_EPOCH_STEP_WATCH && rf_epoch_guard_watches(s) &&
 	    !(s->done & RF_GUARD_WATCH) && now_ns < s->step_ns + RF_EPOCH_WATCH_NS)

@@ -13,7 +13,7 @@
 
 /* `ringfence run` and the hook runner get this time to kill a program at its deadline. */
 #define KILL_MARGIN_NS (1000 * RF_MS_NS)
-/* The programs are told to stop after this time, even if the guard is not ready. */
+/* The programs are notified after this time, even if the guard is not ready. */
 #define PREPARE_NS (2000 * RF_MS_NS)
 #define INCOMPLETE_TEXT "The leadership ended before the writeback was complete."
 
@@ -204,7 +204,8 @@ uint64_t rf_sequence_advance(struct rf_volume_stop *s, uint64_t now_ns)
 						   s->step == RF_EPOCH_STEP_WRITTEN &&
 							   has_group_finished_step(s));
 	limit_ns = s->step == RF_EPOCH_STEP_PREPARE ? get_prepare_limit_ns(s)
-		   : s->awaits_clients ? get_client_limit_ns(s) : 0;
+		   : s->awaits_clients              ? get_client_limit_ns(s)
+						    : 0;
 	return MIN(limit_ns > now_ns ? limit_ns : UINT64_MAX, now_ns + RF_GUARD_CHECK_NS);
 }
 
