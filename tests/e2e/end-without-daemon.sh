@@ -14,6 +14,8 @@ lab_conf_more() {
 lab_begin 2 --quorum survivors
 lab_disk data 16
 LAB_DATA=$LAB_DEV
+lab_attach_loop "$LAB_DISKS/data"
+LAB_DEVICE[2]=$LAB_LOOP
 lab_disk area 8
 LAB_AREA=$LAB_DEV
 lab_format "$LAB_AREA" --quorum survivors --reserve whole --lease 6s --in-flight 6s --suspect 1s --isolation 2s
@@ -39,7 +41,7 @@ expect_session_lost "$ENDING_RUN"
 say "The daemon crashes twice, and the standby waits for the stop."
 lead
 lab_node 2
-must 30 "node 2 is a standby" lab_status_is 1 '.volumes[0].standby == 2'
+must 30 "node 2 knows the leader" lab_knows_leader 2 1
 restart_daemon KILL 1
 restart_end_daemon KILL 1
 ending_expect_orderly "$epoch"
@@ -48,7 +50,7 @@ expect "node 2 finds the last line" eval "(ending_enter 2 grep -q $ENDING_LINE $
 
 say "The result of a move survives a restart of both daemons."
 lab_node 1
-must 30 "node 1 is a standby" lab_status_is 2 '.volumes[0].standby == 1'
+must 30 "node 1 knows the leader" lab_knows_leader 1 2
 printf '#!/bin/sh\n# ringfence-events: pre-demote\nwhile [ -e %s ]; do sleep 0.05; done\n' "$LAB/stop-waits" >"$LAB/hooks/20-wait"
 chmod 755 "$LAB/hooks/20-wait"
 touch "$LAB/stop-waits"
@@ -78,6 +80,7 @@ say "The state holder hangs."
 lab_node 1
 must 60 "node 1 leads" lab_is_leader 1
 epoch=$(lab_epoch 1)
+expect_exit 0 eval "(ending_enter 1 umount $LAB/mnt)"
 strace -o /dev/null -p "$(pgrep -x -P "${LAB_DAEMON[1]}" ringfence-will)" 2>"$LAB/strace.log" &
 tracer=$!
 LAB_PIDS+=("$tracer")

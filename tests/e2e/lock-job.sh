@@ -134,7 +134,8 @@ for signal in TERM KILL; do
 	expect_exit 0 tool 2 lock -w 30 pool0 inner true
 done
 must 10 "all control groups are removed" has_no_group
-must 10 "the guards have removed their files" eval "[ \"\$(ls -I pool0.epoch '$guards')\" = pool0.errors ]"
+# The record and the socket of the pool's epochs are reused.
+must 10 "the guards have removed their files" eval "[ \"\$(ls -I pool0.epoch -I aa704d35644d6029 '$guards')\" = pool0.errors ]"
 
 say "A new guard follows a worker outside the container of the daemon."
 box=$unit-daemon

@@ -152,6 +152,9 @@ static void inject_fault(enum rf_fault fault)
 	case RF_FAULT_LEADERLESS:
 		volumes[1].leaderless_reason = RF_WAIT_PAUSED;
 		break;
+	case RF_FAULT_LEFTOVER:
+		strcpy(volumes[1].leftover, "The end of epoch 5 waits for the mount /srv.");
+		break;
 	case RF_FAULT_FENCE:
 		volumes[1].fence_status_overdue = true;
 		break;

@@ -20,7 +20,7 @@ OVERLAP = VOLUME_LEASE + 5  # All faults last at least this long, which exceeds 
 PROCESSES = {
     "holder": ("ringfence-will",),
     "fencer": ("ringfence-fencer",),
-    "guard": ("ringfence-cache", "ringfence-stop"),
+    "guard": ("ringfence-cache",),
     "helper": ("ringfence-hooks", "ringfence-paths", "ringfence-host", "ringfence-open", "ringfence-data",
                "ringfence-start", "ringfence-look", "ringfence-scout", "ringfence-check"),
     "run": ("ringfence-run",),

@@ -154,19 +154,19 @@ slow_writeback() {
 	expect_move app
 }
 
-# The short-lived children of a stop process have its name too.
-LIST_STOP_PROCESSES='pgrep -x -r RSD -P "$(pgrep -ox ringfence-hooks)" ringfence-stop'
+# The short-lived children of a guard have its name too.
+LIST_GUARDS='pgrep -x -r RSD -P "$(pgrep -ox ringfence-fork)" ringfence-cache'
 
-has_stop_processes() {
-	[ "$(on "$HOST" sh -c "$LIST_STOP_PROCESSES" | wc -l)" = "$1" ]
+has_guards() {
+	[ "$(on "$HOST" sh -c "$LIST_GUARDS" | wc -l)" = "$1" ]
 }
 
-# The daemon must not wait for the 20 s after which it replaces a silent process.
-killed_stop_process() {
+# A new guard completes the stop at once.
+killed_guard() {
 	start_held_move "$HOST"
-	must 30 "each volume has a stop process" has_stop_processes 2
-	on_leader "pids=\$($LIST_STOP_PROCESSES)"'; kill -KILL $pids; for pid in $pids; do while [ -e /proc/$pid ]; do sleep 0.1; done; done'
-	must 10 "the stop processes are replaced" has_stop_processes 2
+	must 30 "each volume has a guard" has_guards 2
+	on_leader "pids=\$($LIST_GUARDS)"'; kill -KILL $pids; for pid in $pids; do while [ -e /proc/$pid ]; do sleep 0.1; done; done'
+	must 10 "the guards are replaced" has_guards 2
 	on_leader 'rm /run/hold'
 	expect_move_status 0
 	expect_move app
@@ -188,7 +188,7 @@ lab_needs tc fsfreeze
 LAB_MIB=64 hosts_begin --volume wal --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --in-flight 5s --slot-timeout 5s
 install_units "$OTHER"
 install_units "$HOST"
-[ $# != 0 ] || set -- paused_standby mount_user killed_stop_process frozen_filesystem frozen_unmount slow_writeback shutdown
+[ $# != 0 ] || set -- paused_standby mount_user killed_guard frozen_filesystem frozen_unmount slow_writeback shutdown
 for step; do
 	begin_round
 	$step

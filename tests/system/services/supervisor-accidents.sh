@@ -82,7 +82,7 @@ old_filesystem_without_hooks() {
 	expect_move
 	expect_exit 0 on "$OTHER" sh -ec 'mv /etc/ringfence/hooks.d /etc/ringfence/hooks.off; systemctl restart ringfenced; ringfence resume'
 	on_leader 'systemctl stop ringfenced'
-	must 60 "the leadership is refused" on "$OTHER" journalctl -q -u ringfenced --grep 'previous leadership of vol0 have not stopped'
+	must 60 "the leadership is refused" on "$OTHER" journalctl -q -u ringfenced --grep 'cause=leftover'
 	expect_exit 1 on "$OTHER" ringfence is-leader vol0
 	expect_exit 0 on "$OTHER" sh -ec 'mv /etc/ringfence/hooks.off /etc/ringfence/hooks.d; systemctl stop copy'
 	must 30 "the devices are removed" on "$OTHER" test ! -e /dev/ringfence/vol0
