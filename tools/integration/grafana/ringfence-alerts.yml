@@ -344,7 +344,7 @@ groups:
 
       - alert: RingfenceTrouble
         # Faults without a specific alert. `tests/lint/faults --write` generates the list.
-        expr: ringfence_trouble{cause=~"area-overwritten|disk-not-shared|takeover-fails|disk-put-back|stopped|unsafe-fence|undrained|barred|device-missing|leftover-key|single-path|lun-stalled|path-lost|locks-blocked|local-network|no-network|other-key|timing-misfit|memory-limit|run-full|locks-full|config-invalid|host-renamed|helper-died|array-loses-keys|array-untested|rehearsal-fails|service-at-risk|hook-broken"} == 1
+        expr: ringfence_trouble{cause=~"area-overwritten|disk-not-shared|takeover-fails|disk-put-back|stopped|unsafe-fence|leftover|undrained|barred|device-missing|leftover-key|single-path|lun-stalled|path-lost|locks-blocked|local-network|no-network|other-key|timing-misfit|memory-limit|run-full|locks-full|config-invalid|host-renamed|helper-died|array-loses-keys|array-untested|rehearsal-fails|service-at-risk|hook-broken"} == 1
         for: 30s
         labels:
           severity: warning
