@@ -69,8 +69,8 @@ static void on_restarted(void *w)
 	append_output("restarted\n");
 }
 
-const struct rf_hooks_ops ops = {NULL,      on_done, on_quiet, on_line,
-				 on_health, NULL,    on_died,  on_restarted};
+const struct rf_hooks_ops ops = {NULL,      on_done, on_quiet,    on_line,
+				 on_health, on_died, on_restarted};
 
 uint64_t now_ms(void)
 {
