@@ -149,7 +149,7 @@ class DeviceChange(DeviceOperation):
         if self.rng.random() < 0.5:
             if not await self.attempt() or await self.cluster.await_protection(PROGRESS_TIMEOUT):
                 raise Failure("operation", f"{self.name} fails without a fault: {self.error}")
-            self.option = "--device-remove"
+            self.option, self.cluster.luns[ADDED_LUN].may_release = "--device-remove", True
 
     async def finish(self) -> None:
         await super().finish()

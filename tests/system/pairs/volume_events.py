@@ -22,7 +22,7 @@ PROCESSES = {
     "fencer": ("ringfence-fencer",),
     "guard": ("ringfence-cache",),
     "helper": ("ringfence-hooks", "ringfence-paths", "ringfence-host", "ringfence-open", "ringfence-data",
-               "ringfence-start", "ringfence-look", "ringfence-scout", "ringfence-check"),
+               "ringfence-start", "ringfence-look", "ringfence-scout", "ringfence-check", "ringfence-fork"),
     "run": ("ringfence-run",),
     "supervisor": ("ringfence-supervisor", "ringfence-mount", "ringfence-dev", "ringfence-watch", "ringfence-sync"),
     "writer": ("rf-pair-writer",),
