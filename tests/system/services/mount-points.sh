@@ -126,7 +126,7 @@ purge() {
 	on_leader 'ringfence setup service app --mount /srv/app'
 	expect "the standby accepts a write" rejects "$OTHER" /srv/app/new
 	expect_exit 0 on "$OTHER" systemctl stop ringfenced ringfence-supervisor
-	expect_exit 0 on "$OTHER" sh -s purge <"$LAB_ROOT/tools/packaging/debian/ringfence.postrm"
+	expect_exit 0 on "$OTHER" sh -c "$(cat "$LAB_ROOT/tools/packaging/debian/ringfence.postrm")" postrm purge
 	accepts "$OTHER" /srv/app/new
 }
 
