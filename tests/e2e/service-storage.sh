@@ -130,15 +130,18 @@ host 'pgrep tail; ! pgrep -f "^sleep 600"'
 say "a stop changes no mount outside the volume, and ends the copies in other namespaces"
 host 'mount --make-shared /srv; mkdir /srv/tree; mount -t tmpfs tree /srv/tree; mkdir /srv/tree/leaf
 	mount -t tmpfs leaf /srv/tree/leaf; cd /srv/tree/leaf
-	setsid -f unshare --mount --propagation slave sh -c "touch /run/sandbox; exec sleep 602"'
+	setsid -f unshare --mount --propagation slave sh -c "mount --make-rshared /srv; touch /run/sandbox; exec sleep 602"'
 must 10 "a namespace follows the mounts" in_host test -e /run/sandbox
+# As in a sandbox of systemd 252, no path reaches the copy of the volume in this namespace.
+host 'setsid -f unshare --mount --propagation slave sh -c "mount -t tmpfs top /srv; touch /run/hidden; exec sleep 603"'
+must 10 "a namespace hides its copy" in_host test -e /run/hidden
 for propagation in rshared rslave; do
 	step $OK filesystems-start
-	host "mkdir -p /srv/app/jail; mount --rbind --make-$propagation /srv/tree /srv/app/jail"
+	host "mkdir -p -m 710 /srv/app/jail; [ \$(stat -c %a /srv/app/jail) = 710 ]; mount --rbind --make-$propagation /srv/tree /srv/app/jail"
 	step $OK filesystems-stop
 	host 'grep -q " /srv/tree/leaf " /proc/self/mountinfo; grep -q " /srv/tree/leaf " /proc/$(pgrep -fx "sleep 602")/mountinfo'
 done
-host 'kill $(pgrep -fx "sleep 602"); umount --lazy /srv/tree; mount --make-private /srv'
+host 'kill $(pgrep -fx "sleep 60[23]"); umount --lazy /srv/tree; mount --make-private /srv'
 
 say "a stop names what it cannot end"
 step $OK filesystems-start

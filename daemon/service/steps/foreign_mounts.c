@@ -3,9 +3,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -14,6 +16,8 @@
 #include "daemon/service/step_records.h"
 #include "daemon/lib/cache/mounts.h"
 #include "foreign_mounts.h"
+
+#define REPLACEMENT_NAME ".ringfence-replacement"
 
 static int has_mount_id(struct libmnt_fs *fs, void *id)
 {
@@ -115,4 +119,49 @@ void step_detach_tree_copies(struct libmnt_fs *tree, dev_t device)
 			waitpid(child, nullptr, 0);
 	}
 	rf_mounts_free(&mounts);
+}
+
+/* Atomically replaces an empty directory with one that has the same owner and mode. */
+static void replace_empty_directory(int parent, const char *name)
+{
+	struct stat st;
+	int fd;
+
+	if (fstatat(parent, name, &st, AT_SYMLINK_NOFOLLOW) || !S_ISDIR(st.st_mode))
+		return;
+	unlinkat(parent, REPLACEMENT_NAME, AT_REMOVEDIR);
+	if (mkdirat(parent, REPLACEMENT_NAME, 0700))
+		return;
+	fd = openat(parent, REPLACEMENT_NAME, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd < 0 || fchown(fd, st.st_uid, st.st_gid) || fchmod(fd, st.st_mode & 07777) ||
+	    renameat(parent, REPLACEMENT_NAME, parent, name))
+		unlinkat(parent, REPLACEMENT_NAME, AT_REMOVEDIR);
+	if (fd >= 0)
+		close(fd);
+}
+
+/*
+ * systemd 252 moves the root of a sandbox over the original root, whose mounts still receive
+ * copies. The kernel detaches all mounts from a directory that is replaced (vfs_rename() in
+ * fs/namei.c, and "Restrictions on mount namespaces" in mount_namespaces(7)).
+ */
+void step_detach_hidden_copies(struct libmnt_table *table, struct libmnt_fs *fs, dev_t device)
+{
+	struct libmnt_fs *volume = find_parent(table, fs);
+	const char *path = mnt_fs_get_target(fs), *name = strrchr(path, '/') + 1;
+	unsigned long own, above;
+	struct stat st;
+	int parent;
+
+	if (!volume || mnt_fs_get_devno(volume) != device || mnt_fs_get_devno(fs) == device ||
+	    !strcmp(mnt_fs_get_target(volume), path) || mnt_fs_get_propagation(fs, &own) ||
+	    mnt_fs_get_propagation(volume, &above) || own & (MS_SHARED | MS_SLAVE) ||
+	    !(above & MS_SHARED))
+		return;
+	parent = open(strndupa(path, (size_t)(name - path)), O_PATH | O_DIRECTORY | O_CLOEXEC);
+	if (parent < 0)
+		return;
+	if (!fstat(parent, &st) && st.st_dev == device)
+		replace_empty_directory(parent, name);
+	close(parent);
 }

@@ -21,5 +21,10 @@ struct libmnt_fs *step_find_foreign_tree(struct libmnt_table *table, struct libm
  * them any more, and they would keep the copies of the volume mounted.
  */
 void step_detach_tree_copies(struct libmnt_fs *tree, dev_t device);
+/*
+ * Detaches the copies that no path reaches, after `fs` was unmounted from the volume. It does
+ * nothing unless `fs` was a private tree on an empty directory, and the volume is writable.
+ */
+void step_detach_hidden_copies(struct libmnt_table *table, struct libmnt_fs *fs, dev_t device);
 
 #endif

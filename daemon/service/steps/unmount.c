@@ -225,6 +225,8 @@ static enum rf_step_result unmount_device(const struct rf_mount_record *m, char 
 			thaw_path(mnt_fs_get_target(fs));
 			result = isolate_leaf(table, leaf, m->device, &detached, text)
 					 ?: unmount_leaf(leaf, text);
+			if (!result)
+				step_detach_hidden_copies(table, leaf, m->device);
 		}
 		mnt_unref_table(table);
 	}
