@@ -3,6 +3,7 @@
  * Runs the orderly stop (daemon/stop) in the state holder, for the leaderships that no daemon
  * resumes (rule HOLDER_STOPS). Nothing renews their leases, so the stop has a deadline.
  */
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -22,7 +23,7 @@
 
 static struct {
 	int guards; /* Is readable when a guard has sent a packet. */
-	bool is_due, is_runner_dead;
+	bool is_due;
 	struct holder_stop {
 		bool is_running, awaits_clients;
 		uint64_t hurry_ns, until_ns;
@@ -89,9 +90,15 @@ static void ignore_quiet_hooks(void *, uint32_t, uint64_t)
 {
 }
 
-static void on_holder_runner_exit(void *)
+static void on_holder_runner_exit(void *daemon)
 {
-	holder.is_runner_dead = true;
+	struct daemon *d = daemon;
+	struct rf_daemon_checkpoint *k = d->restart->checkpoint;
+
+	k->hooks = -1;
+	for (uint32_t i = 0; i < k->volumes; i++)
+		rf_stop_on_hook_done(d, i, RF_HOOK_EVENT_PRE_DEMOTE,
+				     rf_checkpoint_leadership(k, i)->epoch, -EPIPE);
 }
 
 /* A client can only confirm that it has stopped, or disconnect. */
@@ -216,7 +223,5 @@ void rf_holder_stop(struct daemon *d, const struct rf_handoff_set *taken, enum r
 		rf_holder_show_life();
 		if (poll(fds, 2, holder.is_due ? 0 : POLL_MS) > 0 && fds[0].revents)
 			rf_hooks_dispatch(d->hooks);
-		if (holder.is_runner_dead)
-			k->hooks = -1;
 	}
 }

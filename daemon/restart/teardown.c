@@ -249,7 +249,9 @@ static void finish_volume_teardown(struct teardown *w, uint32_t i, enum rf_cause
 	if (*fencer >= 0)
 		close(*fencer);
 	*fencer = -1;
-	l->open = !w->volume[i].drained || !w->volume[i].demoted ||
+	/* Scripts die with their runner, and the next daemon repeats demote (rule END_CLEAN).
+	 */
+	l->open = !w->volume[i].drained || !(w->volume[i].demoted || w->runner_died) ||
 		  w->volume[i].has_active_session;
 	if (l->open)
 		rf_log(RF_LOG_ERR,

@@ -75,6 +75,21 @@ lead
 restart_end_daemon USR2 1
 ending_expect_orderly "$epoch"
 
+say "The hook runner dies during the stop of the state holder."
+lab_node 1
+lead
+runner=$(pgrep -x -P "${LAB_DAEMON[1]}" ringfence-hooks)
+touch "$LAB/stop-waits"
+sed -i "s|^device = .*|device = $LAB_DATA|" "$LAB/node1.conf"
+restart_daemon USR2 1
+must 30 "the stop begins" grep -qx "pre-demote $epoch" "$LAB/events"
+expect_exit 0 nsenter --mount --target "$runner" umount --lazy "$LAB/mnt"
+kill -KILL "$runner"
+rm "$LAB/stop-waits"
+must 60 "the next daemon runs the missing demote" grep -qx "demote $epoch" "$LAB/events"
+must 60 "node 1 leads again" eval "lab_is_leader 1 && [ \$(lab_epoch 1) -gt $epoch ]"
+lab_stop_node 1
+
 # The daemon's exit would undo a SIGSTOP, so a stopped tracer holds the state holder.
 say "The state holder hangs."
 lab_node 1
