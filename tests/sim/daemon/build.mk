@@ -31,7 +31,7 @@ $(B)/obj/tests/sim/daemon/process.o: RF_PURE := -U_FORTIFY_SOURCE
 # Link the objects of ringfenced again, with their calls redirected to the functions in call_*.c
 # and entry.c. A call that is not simulated aborts the run.
 RF_DAYS_WRAPPED = $(shell sed -n 's/^CALL.[^,]*, \([a-z_0-9A-Z]*\).*/\1/p' $(RF_DAYS_CALLS)) \
-	rf_guard_connect rf_job_open_directory rf_helper_start rf_exit_message_set_net rf_exit_message_set rf_exit_message_create rf_log_decision \
+	rf_guard_connect rf_job_open_directory rf_config_restrict_files rf_helper_start rf_exit_message_set_net rf_exit_message_set rf_exit_message_create rf_log_decision \
 	rf_reexec_init rf_restart_begin rf_restore_checkpoint rf_restart_lock_checkpoint \
 	rf_aead_encrypt rf_daemon_start rf_storage_is_responding rf_storage_wait
 RF_DAYS_DAEMON := $(call rf_objects,$(RF_DAEMON_SOURCES) tests/sim/daemon/entry.c) \

@@ -336,6 +336,8 @@ int days_helper(struct rf_helper *h, const char *name, void (*work)(void *arg, i
 		return 0;
 	}
 	c->work = work;
+	if (!daemon)
+		return 0;
 	/* The helper gets a copy of the daemon's state, as it would after fork(). */
 	c->copy = malloc(sizeof(struct daemon));
 	if (!c->copy)

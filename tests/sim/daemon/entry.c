@@ -23,6 +23,7 @@ int __wrap_rf_helper_start(struct rf_helper *h, const char *name,
 int __wrap_rf_guard_connect(struct rf_helper *forker, const struct rf_guard_identity *id,
 			    bool *is_new);
 int __wrap_rf_job_open_directory(const char *socket);
+int __wrap_rf_config_restrict_files(char *failed);
 int __wrap_rf_restart_begin(struct daemon *d);
 int __wrap_rf_restore_checkpoint(struct daemon *d);
 void *__wrap_rf_restart_lock_checkpoint(const struct area_state *p);
@@ -98,6 +99,12 @@ int __wrap_rf_job_open_directory(const char *socket)
 {
 	(void)socket;
 	return -1;
+}
+
+/* The simulated files have no modes. */
+int __wrap_rf_config_restrict_files(char *)
+{
+	return 0;
 }
 
 /*
