@@ -276,7 +276,7 @@ static bool sim_is_read_only(void *dev)
 	return ((const struct host *)dev)->is_read_only;
 }
 
-static bool sim_probe_queues(void *dev)
+static bool sim_probe_queues(void *dev, bool)
 {
 	return !((const struct host *)dev)->is_queueing;
 }

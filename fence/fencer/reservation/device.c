@@ -31,6 +31,7 @@
 #define DESCRIPTION_MS 5000u
 #define NEW_PATH_WINDOW_MS 60000u
 #define PROBE_MS 7000u
+#define BRIEF_PROBE_MS 200u
 #define POOL_PROBE_MS 3000u /* The other requests of a pool wait for a test of the queues. */
 
 struct rf_pr_dev *rf_pr_dev_create(const char *name, bool (*urgent)(void))
@@ -403,15 +404,16 @@ bool rf_pr_dev_loses_keys(const struct rf_pr_dev *d)
 	return d->loses_keys;
 }
 
-static bool dev_probe_queues(void *dev)
+static bool dev_probe_queues(void *dev, bool is_brief)
 {
 	struct rf_pr_dev *d = dev;
+	const unsigned limit_ms = is_brief           ? BRIEF_PROBE_MS
+				  : d->array.is_pool ? POOL_PROBE_MS
+						     : PROBE_MS;
 
 	if (!d->probe)
 		d->probe = rf_pr_queue_probe_create(d->name);
-	return d->probe &&
-	       rf_pr_queue_probe_run(d->probe, d->array.is_pool ? POOL_PROBE_MS : PROBE_MS,
-				     d->has_urgent_request);
+	return d->probe && rf_pr_queue_probe_run(d->probe, limit_ms, d->has_urgent_request);
 }
 
 static struct rf_pr_activity read_activity(const struct rf_pr_dev *d, bool with_holders)

@@ -55,7 +55,7 @@ bool rf_pr_has_recent_failure(const struct rf_pr *p)
 
 static bool probe_queues(struct rf_pr *p, struct rf_pr_result *a)
 {
-	return !RF_RULE(PR_DRAIN, !p->ops->probe_queues(p->dev)) ||
+	return !RF_RULE(PR_DRAIN, !p->ops->probe_queues(p->dev, p->is_monitoring)) ||
 	       report_busy(p, "this host is queueing I/O", a);
 }
 

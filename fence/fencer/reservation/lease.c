@@ -297,11 +297,10 @@ static void monitor_without_epoch(struct rf_pr *p)
 		remove_own_late_key(p);
 	if (rf_pr_is_fenced(p))
 		rf_pr_forget_changes(p);
-	/* The close would wait in vain if a new disk had replaced the path since the listing.
-	 */
-	if (rf_pr_is_fenced(p) && !p->is_closed && has_withdrawn_path(p) &&
-	    rf_pr_refresh_paths(p, &a) && has_withdrawn_path(p))
+	p->is_monitoring = true;
+	if (rf_pr_is_fenced(p) && !p->is_closed && has_withdrawn_path(p))
 		rf_pr_close_host(p, false, &a);
+	p->is_monitoring = false;
 	if (!p->is_closed)
 		rf_pr_begin_holds(p);
 	rf_pr_open_paths(p);

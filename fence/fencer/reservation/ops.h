@@ -72,9 +72,10 @@ struct rf_pr_ops {
 	bool (*has_urgent_request)(void *dev);
 	/*
 	 * Return true if a test read passes through all I/O queues of this host, which shows
-	 * that no earlier write is stuck in them. The call may block for seconds.
+	 * that no earlier write is stuck in them. The call may block for seconds, unless
+	 * `is_brief` is set.
 	 */
-	bool (*probe_queues)(void *dev);
+	bool (*probe_queues)(void *dev, bool is_brief);
 	/*
 	 * Return true if the kernel counts no write on the device. Otherwise store the reason
 	 * in `why`.

@@ -96,11 +96,13 @@ struct rf_pr {
 	uint64_t key;         /* The key of the epoch for which this host is admitted, or 0. */
 	uint64_t ended_epoch; /* This epoch and all older ones have ended on this host. */
 	uint64_t refused_epoch; /* A GRANT has found no usable key of this epoch, or it is 0. */
-	bool has_ended;    /* This process has ended an epoch, so no GRANT will resume one. */
-	bool is_inherited; /* An earlier fencer process has registered `key`. */
-	bool is_read_only; /* The LUN's read-only flag may be set. */
-	bool is_closed;    /* The host has drained, and has had no GRANT since. */
-	bool is_deferred;  /* The epoch was opened without this LUN, and its service runs. */
+	bool has_ended;     /* This process has ended an epoch, so no GRANT will resume one. */
+	bool is_inherited;  /* An earlier fencer process has registered `key`. */
+	bool is_read_only;  /* The LUN's read-only flag may be set. */
+	bool is_closed;     /* The host has drained, and has had no GRANT since. */
+	bool is_monitoring; /* The periodic check runs, so a test of the queues must be brief.
+			     */
+	bool is_deferred;   /* The epoch was opened without this LUN, and its service runs. */
 	/* A read of the claim that began at this time has confirmed the epoch of `key`; or 0.
 	 */
 	uint64_t confirmed_ms;
