@@ -262,10 +262,7 @@ struct rf_event {
 			 * This failure of an EVICT request follows the report of its timeout.
 			 */
 			bool is_late;
-			/*
-			 * This REVOKE has succeeded, but its epoch had not fenced all devices,
-			 * or a failed write may remain in the array.
-			 */
+			/* This REVOKE has succeeded, but a write may remain on a device. */
 			bool is_partial;
 		} fence;
 		struct {
