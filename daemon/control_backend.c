@@ -18,6 +18,7 @@
 #include "daemon/state/service_requests.h"
 #include "daemon/stop/move.h"
 #include "daemon/health/supervision.h"
+#include "fencer_respawn.h"
 #include "ringfenced.h"
 #include "status_report.h"
 #include "daemon/node/handover.h"
@@ -160,6 +161,7 @@ const struct rf_control_ops rf_control_backend_ops = {
 	.request_service = backend_request_service,
 	.supervise = rf_supervision_on_report,
 	.end_round = rf_supervision_on_round_end,
+	.request_map = rf_fencers_request_map,
 	.leave = rf_stop_leave,
 	.status = rf_report_send_status,
 	.cluster = rf_report_send_cluster,

@@ -130,6 +130,10 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 		rf_fencers_handle_flush_reply(d, volume, r);
 		return;
 	}
+	if (r->verb == RF_FENCE_MAP) {
+		rf_fencers_handle_map_reply(d, volume, r);
+		return;
+	}
 	if (r->verb > RF_FENCE_VERB_LAST) {
 		rf_migrate_on_fence_reply(d, volume, r);
 		return;
@@ -223,6 +227,9 @@ static void on_fencer_hello(void *owner, uint32_t volume, const struct rf_fence_
 			      rf_fence_has_defect(capabilities) ? hello->text : "");
 	}
 	rf_volume_update_eligibility(m);
+	/* The reservation fencer of 0.5.0 closes the existing maps, but no other one does. */
+	if (rf_fence_has(m->fence.kind, RF_CAP_ADVISORY))
+		rf_fencers_require_maps(d, volume);
 }
 
 static void on_fencer_failure(void *owner, uint32_t volume, const char *driver,

@@ -2,11 +2,13 @@
 /* Starts the fencer of each volume and pool, and replaces a fencer that exits or hangs. */
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "daemon/lib/sys/pidfd.h"
+#include "daemon/control/server.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/io/helper_client.h"
 #include "daemon/lib/log/log.h"
@@ -31,6 +33,8 @@
 #define HANG_LIMIT_S 15u
 /* The helper process ringfence-start is replaced if it does not reply for this long. */
 #define SPAWN_LIMIT_NS (5000 * RF_MS_NS)
+/* The step that asks for a map waits a little longer than this. */
+#define MAP_LIMIT_NS (8000 * RF_MS_NS)
 
 struct rf_fencers {
 	struct daemon *daemon;
@@ -170,6 +174,62 @@ void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume)
 	       rf_volume_config(d, volume)->name);
 	d->fencers->volume[volume].is_retired = true;
 	rf_fencer_shutdown(fencer);
+}
+
+void rf_fencers_require_maps(struct daemon *d, uint32_t volume)
+{
+	struct rf_fencer *fencer = d->volume_state[volume].fencer;
+	const struct rf_config_volume *v = rf_volume_config(d, volume);
+
+	if (!rf_fencer_has_maps(v) || !rf_fencer_lacks_maps(fencer) ||
+	    d->fencers->volume[volume].is_retired)
+		return;
+	rf_log(RF_LOG_INFO,
+	       "fencer volume=%s: The fencer of the previous ringfence version cannot manage "
+	       "the maps of a service, so the daemon replaces it. No action is needed.",
+	       v->name);
+	d->fencers->volume[volume].is_retired = true;
+	rf_fencer_shutdown(fencer);
+}
+
+/* Requests arrive in order, so the REVOKE that ends this epoch finds the map. */
+uint32_t rf_fencers_request_map(void *daemon, uint32_t volume, uint64_t epoch,
+				const struct rf_fence_map *map, char text[RF_CTL_TEXT_BYTES])
+{
+	struct daemon *d = daemon;
+	const struct volume_state *m = &d->volume_state[volume];
+	struct rf_fence_request r = {
+		.verb = RF_FENCE_MAP, .map = *map, .node = d->config.node, .volume = m->number};
+	struct rf_core_volume v;
+
+	if (!rf_fencer_has_maps(rf_volume_config(d, volume))) {
+		strcpy(text, "The fence of this volume uses no maps. Run `ringfence doctor`.");
+		return RF_EXIT_BAD_VALUE;
+	}
+	rf_volume_core_view(m, &v);
+	if (!m->area_state->resuming &&
+	    (v.role != RF_ROLE_ACTIVE || (epoch && epoch != v.epoch))) {
+		strcpy(text, "The map was refused, because the leadership has ended. Run "
+			     "`ringfence status`.");
+		return RF_EXIT_LEASE_LOST;
+	}
+	rf_fencers_require_maps(d, volume);
+	r.epoch = v.epoch;
+	r.deadline_ns = v.lease_ns;
+	if (!m->area_state->resuming && !rf_fencer_send_request(m->fencer, &r, MAP_LIMIT_NS))
+		return RF_CONTROL_PENDING;
+	strcpy(text, "The fencer is not running. Run `ringfence status`.");
+	return RF_EXIT_AGAIN;
+}
+
+void rf_fencers_handle_map_reply(struct daemon *d, uint32_t volume,
+				 const struct rf_fence_reply *reply)
+{
+	const uint32_t code = reply->result == RF_FENCE_OK ? RF_EXIT_YES
+			      : reply->error == EPIPE      ? RF_EXIT_AGAIN
+							   : RF_EXIT_IO;
+
+	rf_control_finish_map(d->control, volume, code, reply->text);
 }
 
 void rf_fencers_replace_hung(struct daemon *d, uint32_t volume, uint64_t interval_ns)

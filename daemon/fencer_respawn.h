@@ -47,6 +47,16 @@ void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume);
  * would end the leadership.
  */
 void rf_fencers_replace_hung(struct daemon *d, uint32_t volume, uint64_t interval_ns);
+/*
+ * Replaces a fencer of 0.5.0 during its epoch if the volume uses maps. Such a fencer has no
+ * gate, so its exit does not end the leadership.
+ */
+void rf_fencers_require_maps(struct daemon *d, uint32_t volume);
+/* Implements the callback `request_map` of the control socket, and completes its request. */
+uint32_t rf_fencers_request_map(void *daemon, uint32_t volume, uint64_t epoch,
+				const struct rf_fence_map *map, char text[RF_CTL_TEXT_BYTES]);
+void rf_fencers_handle_map_reply(struct daemon *d, uint32_t volume,
+				 const struct rf_fence_reply *reply);
 /* Sends RF_FENCE_FLUSH to the fencer of a volume. Returns 0 or -errno. */
 int rf_fencers_flush(struct daemon *d, uint32_t volume, const struct rf_fence_request *request);
 /*

@@ -119,6 +119,7 @@ struct rf_control {
 		/* A change of the volume's state is being written to the quorum disks. */
 		bool pending;
 		bool reading; /* The state is being read from the quorum disks for a client. */
+		bool is_mapping; /* The fencer has not answered a MAP request yet. */
 		bool cancelled;
 		bool spares_guards; /* The cancellation is that of an orderly stop. */
 		uint64_t epoch;

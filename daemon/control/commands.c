@@ -210,6 +210,30 @@ static void serve_supervisor(struct rf_control *c, struct client *k,
 	rf_client_send_done(k, code, "%s", text);
 }
 
+/* A volume has one pending request at most, so that a reply cannot reach another client. */
+static void serve_map(struct rf_control *c, struct client *k, const struct rf_ctl_request *q,
+		      size_t data_bytes)
+{
+	char text[RF_CTL_TEXT_BYTES] = "ringfenced is starting, or is busy with another map.";
+	const int v = rf_client_find_volume(c, k, q);
+	uint32_t code = RF_EXIT_AGAIN;
+	struct rf_fence_map map = {0};
+
+	if (v < 0)
+		return;
+	/* The fencer rejects the empty request. */
+	if (data_bytes == sizeof(map))
+		memcpy(&map, c->request.data, sizeof(map));
+	if (c->ops.request_map && !c->volume[v].is_mapping)
+		code = c->ops.request_map(c->ops.ctx, (uint32_t)v, q->epoch, &map, text);
+	if (code != RF_CONTROL_PENDING) {
+		rf_client_send_done(k, code, "%s", text);
+		return;
+	}
+	c->volume[v].is_mapping = true;
+	rf_client_start_wait(c, k, &(struct rf_ctl_request){.verb = RF_CTL_MAP}, v);
+}
+
 static void serve_leave(struct rf_control *c, struct client *k)
 {
 	rf_client_send_done(k, c->ops.leave ? c->ops.leave(c->ops.ctx) : RF_EXIT_YES, "%s", "");
@@ -316,7 +340,8 @@ const char *rf_request_validate(const struct rf_ctl_request *q, ssize_t n)
 	bool has_payload = n > (ssize_t)sizeof(*q) &&
 			   n <= (ssize_t)(sizeof(*q) + RF_BLOB_USER_MAX) &&
 			   (q->verb == RF_CTL_SERVICE || q->verb == RF_CTL_SUPERVISE ||
-			    rf_verb_modifies_state(q->verb) || rf_verb_has_lock_arg(q->verb));
+			    q->verb == RF_CTL_MAP || rf_verb_modifies_state(q->verb) ||
+			    rf_verb_has_lock_arg(q->verb));
 
 	if ((n != sizeof(*q) && !has_payload) || q->magic != RF_CTL_MAGIC)
 		return "Invalid request: the packet does not use the ringfence control "
@@ -376,6 +401,9 @@ static void dispatch_request(struct rf_control *c, struct client *k,
 		break;
 	case RF_CTL_SUPERVISE:
 		serve_supervisor(c, k, q, data_bytes);
+		break;
+	case RF_CTL_MAP:
+		serve_map(c, k, q, data_bytes);
 		break;
 	case RF_CTL_LEAVE:
 		serve_leave(c, k);

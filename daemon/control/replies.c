@@ -158,6 +158,19 @@ void rf_control_kill_clients(struct rf_control *c, uint32_t volume)
 	}
 }
 
+void rf_control_finish_map(struct rf_control *c, uint32_t volume, uint32_t code,
+			   const char *text)
+{
+	c->volume[volume].is_mapping = false;
+	for (struct client *k = c->client; k < c->client + c->end; k++) {
+		if (k->fd < 0 || k->waiting_verb != RF_CTL_MAP || k->wait_volume != volume)
+			continue;
+		k->waiting_verb = 0;
+		rf_client_send_done(k, code, "%s", text);
+	}
+	rf_control_wake(c);
+}
+
 void rf_control_send_reload_row(struct rf_control *c, const struct rf_ctl_change *row)
 {
 	struct rf_ctl_change r = *row;

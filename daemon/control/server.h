@@ -18,6 +18,7 @@
 #include <sys/types.h>
 
 #include "ringfence/annex.h"
+#include "ringfence/fence.h"
 #include "ringfence/supervision.h"
 
 /*
@@ -125,6 +126,13 @@ struct rf_control_ops {
 			      const struct rf_service_report *report,
 			      struct rf_service_orders *orders, char text[RF_CTL_TEXT_BYTES]);
 	void (*end_round)(void *ctx);
+	/*
+	 * Start RF_CTL_MAP. Returns an exit code with a message in `text`, or
+	 * RF_CONTROL_PENDING if rf_control_finish_map() follows later. The callback is NULL if
+	 * `move` is.
+	 */
+	uint32_t (*request_map)(void *ctx, uint32_t volume, uint64_t epoch,
+				const struct rf_fence_map *map, char text[RF_CTL_TEXT_BYTES]);
 	/* Answer RF_CTL_LEAVE with an exit code. The callback is optional. */
 	uint32_t (*leave)(void *ctx);
 	/* Answer RF_CTL_STATUS for the whole daemon, RF_CTL_CLUSTER and RF_CTL_METRICS. */
@@ -263,6 +271,9 @@ void rf_control_finish_commit(struct rf_control *control, uint32_t volume, uint3
  * disks. The server then answers each waiting client through the callback ops.read_state.
  */
 void rf_control_finish_read(struct rf_control *control, uint32_t volume);
+/* Send the fencer's result to the client that waits for a map of the volume. */
+void rf_control_finish_map(struct rf_control *control, uint32_t volume, uint32_t code,
+			   const char *text);
 /* Send one result row, or the final reply, to all clients that wait for a RELOAD. */
 void rf_control_send_reload_row(struct rf_control *control, const struct rf_ctl_change *row);
 void rf_control_finish_reload(struct rf_control *control, uint32_t code, const char *text);

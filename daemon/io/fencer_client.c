@@ -45,6 +45,7 @@ struct rf_fencer {
 	int pidfd; /* A pidfd for a fencer process that is not a child of this daemon, or -1. */
 	int fd;
 	bool is_outdated; /* The fencer belongs to another ringfence version. */
+	bool lacks_maps;  /* Its last HELLO had no RF_FENCE_HAS_MAPS. */
 	/* The fencer's entry in the restart checkpoint, or NULL. */
 	struct rf_fencer_checkpoint *checkpoint;
 	/* The fencer is still starting, or has sent nothing since a request that needs a reply.
@@ -127,6 +128,11 @@ bool rf_fencer_can_resume(const struct rf_fencer_checkpoint *checkpoint)
 bool rf_fencer_is_outdated(const struct rf_fencer *f)
 {
 	return f->is_outdated;
+}
+
+bool rf_fencer_lacks_maps(const struct rf_fencer *f)
+{
+	return f->lacks_maps;
 }
 
 void rf_fencer_set_checkpoint(struct rf_fencer *f, struct rf_fencer_checkpoint *checkpoint)
@@ -225,6 +231,7 @@ static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 	 */
 	rf_utf8_make_printable(r->text);
 	if (r->verb == 0 && r->id == RF_FENCE_HELLO_ID) {
+		f->lacks_maps = !(r->features & RF_FENCE_HAS_MAPS);
 		r->refused = CHECKPOINT_CAN_FLUSH;
 		r->epoch = f->is_outdated ? 0 : CHECKPOINT_VERSION;
 		if (f->checkpoint)
@@ -318,7 +325,7 @@ void rf_fencer_adopt(struct rf_fencer *f, int fd, int pidfd)
 		close(f->pidfd);
 	f->pidfd = pidfd;
 	f->fd = fd;
-	f->is_outdated = false;
+	f->is_outdated = f->lacks_maps = false;
 	f->is_silent = true;
 	f->silent_checks = 0;
 	fcntl(fd, F_SETFL, O_NONBLOCK);

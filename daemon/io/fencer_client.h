@@ -68,6 +68,8 @@ struct rf_fencer_checkpoint {
 bool rf_fencer_can_resume(const struct rf_fencer_checkpoint *checkpoint);
 /* Returns true if a daemon of another ringfence version has started the fencer process. */
 bool rf_fencer_is_outdated(const struct rf_fencer *fencer);
+/* Returns true if the fencer has started, and would ignore RF_FENCE_MAP. */
+bool rf_fencer_lacks_maps(const struct rf_fencer *fencer);
 /*
  * Sets the struct in which the daemon keeps its state for this fencer process up to date, so
  * that a restarted daemon can take the process over. `checkpoint` may be NULL.

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Builds the command line for a volume's fencer process. */
 #include "fencer_args.h"
+#include "daemon/lib/format/fence_caps.h"
 #include "daemon/lib/sys/helper.h"
+#include "daemon/lib/sys/linear_map.h"
+#include "daemon/lib/sys/text.h"
 
 bool rf_fencer_is_needed(const struct rf_config_volume *v)
 {
@@ -33,6 +36,26 @@ void rf_fencer_list_settings(struct rf_fence_args *a, const struct daemon *d, ui
 	}
 }
 
+bool rf_fencer_has_maps(const struct rf_config_volume *v)
+{
+	return !v->is_pool && rf_fencer_has_cache(v) &&
+	       !rf_config_find_fence(v, RF_CAP_MAPS_DEVICE);
+}
+
+static void add_expiring_map_args(struct rf_fence_args *a, const struct daemon *d, uint32_t i)
+{
+	const struct volume_state *m = &d->volume_state[i];
+	const struct rf_super *area = &m->area_state->area.super;
+	const char *name = rf_volume_config(d, i)->name;
+
+	rf_fence_args_add(a, "map=%s", name);
+	rf_fence_args_add(a, "area=%s", rf_uuid_hex(rf_super_origin(area)));
+	rf_fence_args_add(a, "volume=%u", m->number);
+	rf_fence_args_add(a, "node=%u", d->config.node);
+	rf_fence_args_add(a, "deadline-file=" RF_MAP_DEADLINE_FORMAT, d->socket, name);
+	rf_fence_args_add(a, "lease-ms=%u", area->timing.lease_ms);
+}
+
 void rf_fencer_build_args(struct rf_fence_args *a, const struct daemon *d, uint32_t i,
 			  bool first)
 {
@@ -47,6 +70,8 @@ void rf_fencer_build_args(struct rf_fence_args *a, const struct daemon *d, uint3
 		rf_fence_args_add(a, "first=1");
 	if (f->takes & RF_RESERVES_DEVICE && !v->is_pool)
 		rf_fence_args_add_gate(a, &d->config, v);
+	else if (rf_fencer_has_maps(v))
+		add_expiring_map_args(a, d, i);
 }
 
 /*

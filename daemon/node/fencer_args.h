@@ -12,6 +12,8 @@
  * blocked.
  */
 bool rf_fencer_is_needed(const struct rf_config_volume *volume);
+/* Returns true if a service writes to the volume through linear maps of the fencer. */
+bool rf_fencer_has_maps(const struct rf_config_volume *volume);
 /*
  * Build the command-line arguments of a volume's fencer process. `first` is true for the first
  * fencer process of this daemon run (incarnation). It is false if an earlier fencer process may

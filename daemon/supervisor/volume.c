@@ -165,6 +165,24 @@ static struct part_goal find_device_goal(const struct volume *v)
 	return goal;
 }
 
+static void start_cut(struct volume *v)
+{
+	if (v->is_cut || !worker_is_idle(&v->cutter))
+		return;
+	v->is_cut = true;
+	worker_submit(&v->cutter, "ringfence-cut", get_volume_context(v),
+		      &(struct task_request){.kind = TASK_CUT_DEVICES});
+}
+
+/* The fencer and the daemon can fail together, as when their control group is frozen. */
+static void enforce_map_deadline(struct volume *v)
+{
+	const uint64_t deadline_ns = rf_devices_get_deadline(v->name);
+
+	if (deadline_ns && has_time_come((long long)(deadline_ns / 1000000u) + 1))
+		start_cut(v);
+}
+
 /*
  * The cut fails the I/O that waits for lost storage. After a complete unmount, nothing can
  * wait, so the daemon need not wait either.
@@ -180,11 +198,8 @@ static void end_leadership(struct volume *v)
 		has_addresses |= s->m->addresses.state != PART_DOWN;
 		is_used |= s->m->filesystems.state != PART_DOWN || s->m->stop_ms;
 	}
-	if (has_devices && !v->is_cut && worker_is_idle(&v->cutter)) {
-		v->is_cut = true;
-		worker_submit(&v->cutter, "ringfence-cut", get_volume_context(v),
-			      &(struct task_request){.kind = TASK_CUT_DEVICES});
-	}
+	if (has_devices)
+		start_cut(v);
 	if (v->is_begun && ((!has_addresses && (!is_used || worker_is_idle(&v->cutter))) ||
 			    has_time_come(v->role_ms + RELEASE_MS)))
 		session_release(v);
@@ -222,6 +237,8 @@ void volume_act(struct volume *v)
 
 	if (v->role == LEAD_NONE)
 		end_leadership(v);
+	else
+		enforce_map_deadline(v);
 	if (!v->is_adopted || release_groups(v))
 		return;
 	goal = find_device_goal(v);

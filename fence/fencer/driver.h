@@ -70,6 +70,9 @@ struct rf_driver {
 	 * RF_FENCE_CAN_CONFIRM must implement this callback.
 	 */
 	void (*confirm)(void *state, const struct rf_fence_request *request);
+	/* Record the lease deadline of a FLUSH request. This optional callback must not block.
+	 */
+	void (*set_deadline)(void *state, const struct rf_fence_request *request);
 	/*
 	 * Execute a request of the daemon and store the outcome in `reply`. On entry, `reply`
 	 * has the result FAILED and the epoch of the request.

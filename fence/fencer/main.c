@@ -17,7 +17,6 @@
 
 #include "daemon/lib/sys/fork_server.h"
 #include "fence/fencer/cache/flusher.h"
-#include "fence/fencer/gate/local.h"
 #include "fence/fencer/reservation/hold_command.h"
 #include "fence/fencer/reservation/removal.h"
 #include "driver.h"
@@ -58,6 +57,7 @@ static void send_hello(const struct rf_driver *d, uint32_t can, enum rf_fence_re
 	r.id = RF_FENCE_HELLO_ID;
 	r.can = can;
 	r.identity = sent_identity;
+	r.features = RF_FENCE_HAS_MAPS;
 	r.result = result;
 	r.error = -error;
 	rf_reply_set_text(&r, "%s", text);
@@ -77,6 +77,8 @@ static void forward_driver_event(const struct rf_driver *d, void *state)
 		return;
 	if (r.id == RF_FENCE_HELLO_ID && d->get_identity)
 		r.identity = sent_identity = d->get_identity(state);
+	if (r.id == RF_FENCE_HELLO_ID)
+		r.features = RF_FENCE_HAS_MAPS;
 	rf_requests_send_reply(&r);
 }
 
@@ -124,6 +126,8 @@ static void serve_request(const struct rf_driver *d, void *state,
 {
 	struct rf_fence_reply r = make_driver_reply(d);
 
+	if (request->verb == RF_FENCE_FLUSH && request->deadline_ns && d->set_deadline)
+		d->set_deadline(state, request);
 	if (rf_flusher_handle_request(request))
 		return;
 	if (request->verb == RF_FENCE_EXPECT) {
@@ -209,8 +213,6 @@ static void print_fencer_usage(FILE *f)
 	      "  --examine            Test the fence and exit (for driver reservation, give\n"
 	      "                       device=PATH and try=no|STEP)\n"
 	      "  --hold-new           Hold the new path device= if its LUN has a held path\n"
-	      "  --map ACTION NAME [DEVICE]\n"
-	      "                       Create, close or remove the map of a service and exit\n"
 	      "  --release            Remove the volume's reservation and keys, and exit\n"
 	      "  --help               Show this help\n"
 	      "  --version            Show the version\n",
@@ -342,16 +344,6 @@ static int run_manual_command(const struct rf_driver *d, const struct manual_com
 	return errno_to_exit_code(rc);
 }
 
-static int run_map_command(char *const *args)
-{
-	struct rf_fence_reply r = {0};
-	int rc = rf_linear_gate_command(args, &r);
-
-	if (rc)
-		fprintf(stderr, "%s\n", r.text);
-	return errno_to_exit_code(rc);
-}
-
 static int run_fencer(int argc, char **argv)
 {
 	const struct manual_command *command = find_manual_command(argc, argv);
@@ -366,8 +358,6 @@ static int run_fencer(int argc, char **argv)
 		puts("ringfence-fencer " RF_VERSION);
 		return 0;
 	}
-	if (argc > 1 && !strcmp(argv[1], "--map"))
-		return run_map_command(argv + 2);
 	argv += command != NULL;
 	argc -= command != NULL;
 	d = argc >= 2 ? find_driver(argv[1]) : NULL;

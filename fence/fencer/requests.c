@@ -29,7 +29,7 @@ void rf_requests_divert(rf_request_taker take, void *ctx)
 static bool is_valid_request(const struct rf_fence_request *r, ssize_t bytes)
 {
 	return bytes == (ssize_t)sizeof(*r) && r->magic == RF_FENCE_MAGIC &&
-	       r->verb >= RF_FENCE_GRANT && r->verb <= RF_FENCE_CONFIRM;
+	       r->verb >= RF_FENCE_GRANT && r->verb <= RF_FENCE_MAP;
 }
 
 static void remove_request(unsigned i)

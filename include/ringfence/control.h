@@ -186,7 +186,13 @@ enum rf_ctl_verb {
 	 * RF_CTL_JOB_WRITE_BACK, the daemon only writes back the session's data.
 	 */
 	RF_CTL_JOB = 34,
-	RF_CTL_VERB_LAST = 34,
+	/*
+	 * Passes RF_FENCE_MAP to the fencer of request.volume, if this node is its active
+	 * leader in request.epoch (0 = any epoch). The packet continues with an rf_fence_map.
+	 * The client repeats the request while the result is RF_EXIT_AGAIN.
+	 */
+	RF_CTL_MAP = 35,
+	RF_CTL_VERB_LAST = 35,
 };
 
 /* The client provides storage, so it stops only after the writeback of an orderly stop. */

@@ -100,7 +100,8 @@ enum rf_fence_verb {
 	 *
 	 * With `deadline_ns`, the request only schedules writeback and has no reply. The fencer
 	 * writes the cache back repeatedly, from shortly before the deadline until `grace_ns`
-	 * after it. Another FLUSH request cancels this schedule.
+	 * after it. Another FLUSH request cancels this schedule. The maps of `epoch` close at
+	 * that deadline.
 	 */
 	RF_FENCE_FLUSH = 9,
 	/*
@@ -110,7 +111,23 @@ enum rf_fence_verb {
 	 * RF_FENCE_CAN_CONFIRM).
 	 */
 	RF_FENCE_CONFIRM = 10,
+	/*
+	 * Creates the linear map of a LUN for `epoch`, or begins to extend the open map to the
+	 * size of the LUN. It fails with ESTALE if that epoch has ended. A REVOKE closes all
+	 * maps. So does `deadline_ns` with `fence = expiry`, unless a FLUSH request postpones
+	 * it (see RF_FENCE_HAS_MAPS).
+	 */
+	RF_FENCE_MAP = 11,
 };
+
+struct rf_fence_map {
+	__u32 lun;        /* The device number, in the encoding of stat(2). */
+	__u16 index;      /* The position of the LUN among the volume's devices, from 0. */
+	__u16 must_exist; /* If this is not 0, the request creates no map. */
+};
+
+/* This feature shows that the fencer knows RF_FENCE_MAP, which those of 0.5.0 ignore. */
+#define RF_FENCE_HAS_MAPS 0x1u
 
 /*
  * The following flags are the evidence of an EVICT request. A flag that is not set means "no".
@@ -271,6 +288,7 @@ struct rf_fence_request {
 		 * (RF_FENCE_FLUSH), how long the fencer keeps writing back after `deadline_ns`.
 		 */
 		__u64 grace_ns;
+		struct rf_fence_map map; /* For MAP. */
 	};
 	union {
 		__u64 deadline_ns; /* Absolute deadline on CLOCK_BOOTTIME; 0 = no deadline. */
@@ -325,8 +343,11 @@ struct rf_fence_reply {
 		__u64 identity;
 	};
 	__u64 refused; /* For STATUS, the number of writes rejected since the fencer started. */
-	/* Number of rejected writes, indexed by enum rf_fence_refusal. */
-	__u64 refused_by[RF_FENCE_REFUSED_COUNT];
+	union {
+		/* Number of rejected writes, indexed by enum rf_fence_refusal. */
+		__u64 refused_by[RF_FENCE_REFUSED_COUNT];
+		__u64 features; /* In the status packet (HELLO), RF_FENCE_HAS_MAPS. */
+	};
 	union {
 		/* The name of the driver, in the fencer's status packet (HELLO). */
 		char driver[16];

@@ -37,6 +37,13 @@ $(RF_ARRAY_LIBRARIES): tests/lib/storage/request.h
 	@mkdir -p $(@D)
 	@$(CC) $(RF_CPPFLAGS) $(filter-out $(SANFLAGS),$(RF_CFLAGS)) -shared -o $@ $(filter %.c,$^)
 
+# This library replaces the linear maps of a service. It has no sanitizer, because hooks inherit it.
+RF_BUILT_EXTRA += $(B)/lib/rf-loop-map.so
+$(B)/lib/rf-loop-map.so: tests/lib/loop_map.c
+	$(call say,LD,$@)
+	@mkdir -p $(@D)
+	@$(CC) $(RF_CPPFLAGS) $(filter-out $(SANFLAGS),$(RF_CFLAGS)) -shared -o $@ $<
+
 # The longest test starts first, so that it does not run alone at the end.
 E2E_TESTS := \
 	tests/e2e/array-risks.sh \

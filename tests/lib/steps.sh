@@ -8,12 +8,12 @@
 #   step STATUS ACTION [KEY=VALUE...]   Run rf-step for the service app, and expect that exit status.
 #   step_gives STATUS ACTION [KEY=VALUE...]   Succeed if it has that exit status.
 #
-# The array STEP_KEYS holds keys for all calls.
+# The array STEP_KEYS holds keys for all calls. STEP_ENV[NODE] holds further variables for that node.
 
 # shellcheck disable=SC2034 # for the scripts
 OK=0 FAILED=1 EVERYWHERE=2 BUSY=3 ABSENT=0 WORKING=1 BROKEN=2
 STEP_KEYS=() STEP_NODE=''
-STEP_INIT=()
+STEP_INIT=() STEP_ENV=()
 
 # The daemon stays outside, so that the steps can neither see nor kill the processes of other tests.
 steps_begin() {
@@ -45,7 +45,8 @@ steps_end() {
 }
 
 in_host() {
-	nsenter --target "${STEP_INIT[$STEP_NODE]}" --mount --pid --net env "PATH=$LAB/bin:$LAB_BIN:$PATH" \
+	# shellcheck disable=SC2086 # STEP_ENV holds several words
+	nsenter --target "${STEP_INIT[$STEP_NODE]}" --mount --pid --net env ${STEP_ENV[$STEP_NODE]-} "PATH=$LAB/bin:$LAB_BIN:$PATH" \
 		"RINGFENCE_SOCKET=$(lab_socket "$STEP_NODE")" "RF_STEP_CONFIG=$LAB/node$STEP_NODE.conf" "$@"
 }
 

@@ -299,9 +299,10 @@ static void gives_a_reservation_its_gate(void **state)
 	static const struct {
 		const char *config, *arguments, *settings;
 	} rows[] = {
-		{VOLUME "fence=reservation\n",
-		 " reservation" RESERVED " map=/run/ringfence-devices/v",
+		{VOLUME "fence=reservation\n", " reservation" RESERVED " map=v",
 		 " reservation" RESERVED},
+		{VOLUME "fence=expiry\n",
+		 " none map=v" IDS " deadline-file=/s.v.deadline lease-ms=0", " none"},
 		{VOLUME "fence=reservation, gate\ngate-reads=pass\n",
 		 " reservation" RESERVED " name=v reads=pass disk=/q",
 		 " chain driver=reservation" RESERVED
@@ -309,7 +310,7 @@ static void gives_a_reservation_its_gate(void **state)
 	};
 	static struct area_state area;
 	static struct volume_state volume = {.area_state = &area};
-	static struct daemon d = {.volume_state = &volume};
+	static struct daemon d = {.volume_state = &volume, .socket = "/s"};
 	static struct rf_fence_args a;
 
 	(void)state;

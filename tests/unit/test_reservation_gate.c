@@ -14,17 +14,19 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
 #include "daemon/lib/sys/block.h"
-#include "fence/fencer/gate/dm.h"
+#include "daemon/lib/sys/linear_map.h"
 #include "fence/fencer/requests.h"
 #include "fence/fencer/reservation/gate.h"
 
 #define RENEWAL_ID 77u
+#define AREA "00000000000000000000000000000002"
+#define LUN 0x801u
+#define SECTORS 2048u
 
 static struct part {
 	char params[256];
@@ -34,11 +36,11 @@ static struct part {
 	int event_fd;
 } array, gate;
 static struct {
-	char live[16], inactive[16]; /* The target types; "" = no table. */
-	int read_error, swap_error;
-	bool is_grown; /* Another process replaces the inactive table once. */
+	_Atomic enum rf_map_state state;
+	_Atomic int read_error;
+	_Atomic bool is_stuck, has_uuid;
 } map;
-static char calls[256], directory[32], map_file[48];
+static char calls[256];
 static sem_t renewal_began, renewal_may_end;
 static int daemon_fd;
 static void *fence;
@@ -123,43 +125,73 @@ void rf_dm_share_library(void)
 {
 }
 
-int rf_dm_get_table(const char *name, struct rf_dm_table *table)
+int rf_block_find(struct rf_block *block, const char *sysfs, dev_t number)
 {
-	assert_string_equal(name, "ringfence-v-1");
-	*table = (struct rf_dm_table){0};
-	rf_dm_table_add(table, 2048, map.live, "%s", "");
-	return map.read_error;
-}
-
-int rf_dm_preload(const char *name, const struct rf_dm_table *table)
-{
-	(void)name;
-	assert_int_equal(table->target[0].sectors, 2048);
-	strcpy(map.inactive, map.is_grown ? "linear" : table->target[0].type);
-	map.is_grown = false;
+	(void)block, (void)sysfs, (void)number;
 	return 0;
 }
 
-int rf_dm_swap_visible_table(const char *name, uint32_t limit_ms)
+uint64_t rf_block_read_u64(const struct rf_block *block, const char *attribute)
 {
-	(void)name, (void)limit_ms;
-	record("map", map.inactive, 0);
-	if (!map.swap_error)
-		strcpy(map.live, map.inactive);
-	return map.swap_error;
+	(void)block, (void)attribute;
+	return SECTORS;
 }
 
-int rf_dm_load(const char *name, const char *uuid, const struct rf_dm_table *table, bool exists,
-	       char *err, size_t err_bytes)
+int rf_map_open_control(void)
 {
-	(void)name, (void)uuid, (void)table, (void)exists, (void)err, (void)err_bytes;
-	return -ENOSYS;
+	return INT_MAX;
 }
 
-int rf_dm_remove(const char *name, char *err, size_t err_bytes)
+int rf_map_query(const struct rf_map *m, struct rf_map_info *info)
 {
-	(void)name, (void)err, (void)err_bytes;
-	return -ENOSYS;
+	const bool is_found = !strcmp(m->name, "ringfence-v-1") && (map.has_uuid || !*m->uuid);
+
+	*info = (struct rf_map_info){.state = is_found ? map.state : RF_MAP_ABSENT,
+				     .sectors = SECTORS,
+				     .has_uuid = map.has_uuid};
+	info->lun = info->state == RF_MAP_OPEN ? LUN : 0;
+	return map.read_error;
+}
+
+int rf_map_set_uuid(const struct rf_map *m)
+{
+	assert_string_equal(m->uuid, "RFMAP-" AREA "-0-1-1");
+	map.has_uuid = true;
+	return 0;
+}
+
+int rf_map_create(const struct rf_map *m, dev_t lun, uint64_t sectors)
+{
+	assert_true(lun == LUN && sectors == SECTORS);
+	map.state = RF_MAP_OPEN;
+	return rf_map_set_uuid(m);
+}
+
+int rf_map_close(const struct rf_map *m)
+{
+	(void)m;
+	while (map.is_stuck)
+		usleep(1000);
+	map.state = RF_MAP_CLOSED;
+	return 0;
+}
+
+int rf_map_load(const struct rf_map *m, dev_t lun, uint64_t sectors)
+{
+	(void)m, (void)lun, (void)sectors;
+	abort();
+}
+
+int rf_map_activate(const struct rf_map *m)
+{
+	(void)m;
+	abort();
+}
+
+uint64_t rf_map_read_deadline(const char *path)
+{
+	(void)path;
+	abort();
 }
 
 static int start_fence(char *const *params)
@@ -180,27 +212,18 @@ static int start_with_deadline(void **state)
 
 static int start_with_map(void **state)
 {
-	char param[48];
-	FILE *f;
-
 	(void)state;
-	snprintf(map_file, sizeof(map_file), "%s/1.map",
-		 mkdtemp(strcpy(directory, "/tmp/rf-maps.XXXXXX")));
-	f = fopen(map_file, "we");
-	if (!f || fputs("ringfence-v-1\n", f) < 0 || fclose(f))
-		return -1;
-	memset(&map, 0, sizeof(map));
-	strcpy(map.live, "linear");
-	snprintf(param, sizeof(param), "map=%s", directory);
-	return start_fence((char *[]){"device=/a", param, NULL});
+	map.state = RF_MAP_ABSENT;
+	map.read_error = 0;
+	map.has_uuid = false;
+	return start_fence(
+		(char *[]){"device=/a", "area=" AREA, "volume=0", "node=1", "map=v", NULL});
 }
 
 static int stop_fence(void **state)
 {
 	(void)state;
 	rf_driver_reservation.stop(fence);
-	unlink(map_file);
-	rmdir(directory);
 	return 0;
 }
 
@@ -211,7 +234,8 @@ static struct rf_fence_reply expect_reply(uint32_t verb, uint64_t epoch, uint32_
 
 	*calls = 0;
 	rf_driver_reservation.serve(
-		fence, &(struct rf_fence_request){.verb = verb, .epoch = epoch}, &r);
+		fence, &(struct rf_fence_request){.verb = verb, .epoch = epoch, .map.lun = LUN},
+		&r);
 	assert_string_equal(calls, expected_calls);
 	assert_int_equal(r.result, result);
 	return r;
@@ -329,22 +353,34 @@ static void a_renewal_and_the_array_do_not_wait_for_each_other(void **state)
 static void a_map_is_not_declared_as_a_gate(void **state)
 {
 	(void)state;
-	assert_string_equal(array.params, "device=/a ");
+	assert_string_equal(array.params, "device=/a area=" AREA " volume=0 node=1 ");
 	assert_int_equal(get_caps(), rf_can_reservation);
 }
 
 static void a_map_drains_before_a_revoke_and_a_new_epoch(void **state)
 {
 	(void)state;
-	/* A restarted fencer continues the epoch with the maps that it finds. */
 	expect_reply(RF_FENCE_GRANT, 7, RF_FENCE_OK, "array grant 7;");
-	map.swap_error = -ETIMEDOUT;
-	expect_reply(RF_FENCE_REVOKE, 7, RF_FENCE_FAILED, "map error 0;array revoke 7;");
-	expect_reply(RF_FENCE_EVICT, 8, RF_FENCE_FAILED, "map error 0;");
-	map.swap_error = 0;
-	map.is_grown = true;
-	expect_reply(RF_FENCE_EVICT, 8, RF_FENCE_OK, "map linear 0;map error 0;array evict 8;");
-	expect_reply(RF_FENCE_REVOKE, 8, RF_FENCE_OK, "array revoke 8;");
+	expect_reply(RF_FENCE_MAP, 7, RF_FENCE_OK, "");
+	assert_int_equal(map.state, RF_MAP_OPEN);
+	map.is_stuck = true;
+	expect_reply(RF_FENCE_REVOKE, 7, RF_FENCE_FAILED, "array revoke 7;");
+	expect_reply(RF_FENCE_EVICT, 8, RF_FENCE_FAILED, "");
+	map.is_stuck = false;
+	expect_reply(RF_FENCE_EVICT, 8, RF_FENCE_OK, "array evict 8;");
+	assert_int_equal(map.state, RF_MAP_CLOSED);
+	assert_int_equal(expect_reply(RF_FENCE_MAP, 8, RF_FENCE_FAILED, "").error, EEXIST);
+}
+
+static void an_ended_epoch_gets_no_map(void **state)
+{
+	(void)state;
+	expect_reply(RF_FENCE_REVOKE, 7, RF_FENCE_OK, "array revoke 7;");
+	assert_int_equal(expect_reply(RF_FENCE_MAP, 7, RF_FENCE_FAILED, "").error, ESTALE);
+	expect_reply(RF_FENCE_EVICT, 9, RF_FENCE_OK, "array evict 9;");
+	assert_int_equal(expect_reply(RF_FENCE_MAP, 8, RF_FENCE_FAILED, "").error, ESTALE);
+	assert_int_equal(map.state, RF_MAP_ABSENT);
+	expect_reply(RF_FENCE_MAP, 9, RF_FENCE_OK, "");
 }
 
 static void only_a_map_that_is_known_to_be_absent_is_skipped(void **state)
@@ -352,13 +388,17 @@ static void only_a_map_that_is_known_to_be_absent_is_skipped(void **state)
 	(void)state;
 	map.read_error = -EIO;
 	expect_reply(RF_FENCE_EVICT, 8, RF_FENCE_FAILED, "");
-	map.read_error = -ENXIO;
+	map.read_error = 0;
 	expect_reply(RF_FENCE_EVICT, 8, RF_FENCE_OK, "array evict 8;");
-	map.read_error = -EIO;
-	assert_false(unlink(map_file) || mkdir(map_file, 0700));
-	expect_reply(RF_FENCE_EVICT, 8, RF_FENCE_FAILED, "");
-	assert_false(rmdir(map_file) || rmdir(directory));
-	expect_reply(RF_FENCE_EVICT, 8, RF_FENCE_OK, "array evict 8;");
+}
+
+static void a_map_without_a_uuid_is_adopted(void **state)
+{
+	(void)state;
+	map.state = RF_MAP_OPEN;
+	expect_reply(RF_FENCE_REVOKE, 7, RF_FENCE_OK, "array revoke 7;");
+	assert_true(map.has_uuid);
+	assert_int_equal(map.state, RF_MAP_CLOSED);
 }
 
 #define WITH_DEADLINE(test) \
@@ -376,6 +416,8 @@ int main(void)
 		WITH_DEADLINE(a_renewal_and_the_array_do_not_wait_for_each_other),
 		WITH_MAP(a_map_is_not_declared_as_a_gate),
 		WITH_MAP(a_map_drains_before_a_revoke_and_a_new_epoch),
+		WITH_MAP(an_ended_epoch_gets_no_map),
+		WITH_MAP(a_map_without_a_uuid_is_adopted),
 		WITH_MAP(only_a_map_that_is_known_to_be_absent_is_skipped),
 	};
 	int pair[2];

@@ -5,8 +5,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/lib/sys/helper.h"
-#include "daemon/lib/sys/process.h"
 #include "daemon/lib/sys/program.h"
 #include "system_calls.h"
 #include "ringfence/control.h"
@@ -53,16 +51,6 @@ static int check_unclaimed(const char *device)
 	return 0;
 }
 
-/* The fencer manages the linear maps of a service, because it also closes them by itself. */
-static int run_map_command(char **argv)
-{
-	const char *fencer = rf_helper_path("ringfence-fencer");
-	char *const command[] = {(char *)fencer, "--map", argv[0], argv[1], argv[2], NULL};
-
-	rf_exec(fencer, command);
-	return fail(EXIT_NOT_RUN, "Failed to run %s: %m", fencer);
-}
-
 int system_calls_run(int argc, char **argv)
 {
 	uint32_t ms;
@@ -73,13 +61,10 @@ int system_calls_run(int argc, char **argv)
 		return flush_paths(syncfs, argv + 1);
 	if (argc > 2 && !strcmp(argv[0], "limit") && parse_ms(argv[1], true, &ms))
 		return run_with_limit(argv + 2, ms);
-	if ((argc == 3 || argc == 4) && !strcmp(argv[0], "map"))
-		return run_map_command(argv + 1);
 	if (argc == 2 && !strcmp(argv[0], "unused"))
 		return check_unclaimed(argv[1]);
 	return fail(RF_EXIT_USAGE,
 		    "Invalid arguments. Use --sys fsync PATH..., --sys syncfs PATH..., --sys "
-		    "unused DEVICE, "
-		    "--sys map ACTION NAME [DEVICE] or --sys limit TIME "
+		    "unused DEVICE or --sys limit TIME "
 		    "COMMAND...");
 }

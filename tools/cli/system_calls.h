@@ -6,7 +6,6 @@
  *   ringfence --sys fsync PATH...          Flush each file, directory or block device.
  *   ringfence --sys syncfs PATH...         Flush the filesystem that contains each path.
  *   ringfence --sys limit TIME COMMAND...  Run a command with rf_program_run_within().
- *   ringfence --sys map ACTION NAME [LUN]  Create, close or remove the map of a service.
  *   ringfence --sys unused DEVICE          Exit with 107 if the device is mounted or claimed.
  */
 #ifndef RF_TOOLS_CLI_SYSTEM_CALLS_H

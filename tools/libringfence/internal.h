@@ -62,7 +62,6 @@ struct ringfence {
 	 * values remain set after the lease is lost.
 	 */
 	uint64_t deadline_ns, grace_ns;
-	bool is_guard;    /* The handle registers with RF_CTL_RUN_GUARD. */
 	uint64_t stop_ns; /* The time limit of an orderly stop, or UINT64_MAX. */
 	/*
 	 * Holds the largest remaining lease time seen in any reply of the daemon. It serves as
@@ -104,8 +103,7 @@ __attribute__((format(printf, 3, 4))) int rfl_fail(struct ringfence *r, int erro
 int rfl_query_daemon(struct ringfence *r, struct rf_ctl_request *q,
 		     const struct rfl_query *query);
 /* Works like ringfence_open(). If `session` is not 0, it opens a session with that ID. */
-int rfl_open(struct ringfence **handle, const char *volume, const char *path, uint64_t session,
-	     bool is_guard);
+int rfl_open(struct ringfence **handle, const char *volume, const char *path, uint64_t session);
 int rfl_exit_code_to_errno(uint32_t code);
 /* Returns the milliseconds until a CLOCK_BOOTTIME time, or -1 for UINT64_MAX. */
 long long rfl_ms_until(uint64_t end_ns);

@@ -477,7 +477,7 @@ static int connect_session(struct ringfence_pool *s, const char *volume, const c
 					   "Failed to create a session ID: %s.",
 					   rf_error_text(errno));
 		ringfence_close(s->lease);
-		rc = rfl_open(&s->lease, volume, socket, id | 1, false);
+		rc = rfl_open(&s->lease, volume, socket, id | 1);
 	}
 	if (!rc) {
 		/* Even an active lease is reported in a separate packet, which a restart can

@@ -399,8 +399,7 @@ uint64_t ringfence_stop_deadline_ns(struct ringfence *r)
 
 static int open_run_connection(struct ringfence *r)
 {
-	struct rf_ctl_request q = {.verb = RF_CTL_RUN,
-				   .node = r->is_guard ? RF_CTL_RUN_GUARD : 0};
+	struct rf_ctl_request q = {.verb = RF_CTL_RUN};
 	struct epoll_event e = {.events = EPOLLIN};
 	int rc;
 
@@ -549,8 +548,7 @@ int ringfence_release(struct ringfence *r)
 	return 0;
 }
 
-int rfl_open(struct ringfence **handle, const char *volume, const char *path, uint64_t session,
-	     bool is_guard)
+int rfl_open(struct ringfence **handle, const char *volume, const char *path, uint64_t session)
 {
 	struct ringfence *r = calloc(1, sizeof(*r));
 	struct epoll_event e = {.events = EPOLLIN};
@@ -559,7 +557,6 @@ int rfl_open(struct ringfence **handle, const char *volume, const char *path, ui
 	if (!r)
 		return -ENOMEM;
 	r->session = session;
-	r->is_guard = is_guard;
 	r->run_fd = r->presence_fd = r->timer = -1;
 	r->epoll = epoll_create1(EPOLL_CLOEXEC);
 	path = path ? path : RF_CTL_PATH;
@@ -584,7 +581,7 @@ int rfl_open(struct ringfence **handle, const char *volume, const char *path, ui
 
 int ringfence_open(struct ringfence **handle, const char *volume, const char *path)
 {
-	return rfl_open(handle, volume, path, 0, false);
+	return rfl_open(handle, volume, path, 0);
 }
 
 void ringfence_close(struct ringfence *r)

@@ -9,9 +9,6 @@
 #include "daemon/lib/sys/text.h"
 #include "fence_args.h"
 
-/* The device step of a service keeps its records in a subdirectory for each volume. */
-#define DEVICE_STATE_DIR "/run/ringfence-devices"
-
 void rf_fence_args_add(struct rf_fence_args *a, const char *format, ...)
 {
 	char *text = a->text[a->count];
@@ -44,7 +41,7 @@ void rf_fence_args_add_gate(struct rf_fence_args *a, const struct rf_config *c,
 	const struct rf_driver_facts *gate = rf_config_find_fence(v, RF_CAP_MAPS_DEVICE);
 
 	if (!gate) {
-		rf_fence_args_add(a, "map=" DEVICE_STATE_DIR "/%s", v->name);
+		rf_fence_args_add(a, "map=%s", v->name);
 		return;
 	}
 	rf_fence_args_add(a, "name=%s", v->gate);

@@ -2,6 +2,7 @@
 /* Starts child processes. See process.h. */
 #include <fcntl.h>
 #include <linux/sched.h>
+#include <sched.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdint.h>
@@ -140,4 +141,12 @@ bool rf_pass_script(const char *text)
 int rf_exit_code(int wait_status)
 {
 	return WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : 128 + WTERMSIG(wait_status);
+}
+
+/* Locking all pages at once would delay the takeover during which this runs. */
+void rf_raise_priority(void)
+{
+	mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT);
+	sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK,
+			   &(struct sched_param){.sched_priority = 1});
 }

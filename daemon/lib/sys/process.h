@@ -63,4 +63,7 @@ int rf_spawn_group(char *const *argv, pid_t *pid);
 /* Converts a status of waitpid(2) to the exit status, or to 128 plus the signal number. */
 int rf_exit_code(int wait_status);
 
+/* Keeps CPU load and paging from delaying the calling thread, if the host permits that. */
+void rf_raise_priority(void);
+
 #endif

@@ -11,6 +11,7 @@
 #include "address.h"
 #include "address_keeper.h"
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/process.h"
 #include "daemon/service/stop/addresses.h"
 
 #define ROUND_MS 1000u
@@ -152,7 +153,7 @@ static void serve_addresses(void *keeper)
 	struct address_keeper *k = keeper;
 	enum daemon_answer answer;
 
-	step_raise_priority();
+	rf_raise_priority();
 	do {
 		const long long next_ms = rf_boot_ms() + k->round_ms;
 		long long left_ms;

@@ -6,8 +6,9 @@
  *   epoch    The leadership for which the devices were opened.
  *   count    The number of devices. It is written when all of them are open.
  *   cut      The devices were cut off, and must not be used again.
- *   guarded  The volume has `fence = expiry`, so it needs a guard.
+ *   guarded  The volume has `fence = expiry`, so its maps have a deadline.
  *   N.missing  The link N is absent on purpose.
+ *   N.source   The number of the LUN below the map of device N.
  */
 #include <errno.h>
 #include <glob.h>
@@ -24,7 +25,6 @@
 #include "daemon/lib/sys/sysfs.h"
 #include "daemon/service/stop/writeback.h"
 #include "devices.h"
-#include "lease_guard.h"
 #include "maps.h"
 #include "nbd.h"
 #include "volume_group.h"
@@ -102,9 +102,19 @@ static enum rf_step_result await_devices(const char *volume, struct volume_devic
 	return RF_STEP_FAILED;
 }
 
-static bool is_cut_off(const char *volume)
+static bool has_cut_marker(const char *volume)
 {
 	return step_exists(step_volume_record(volume, "cut"));
+}
+
+/* The fencer closes its maps without a marker. */
+static bool is_cut_off(const char *volume)
+{
+	bool is_cut = has_cut_marker(volume);
+
+	for (unsigned n = 1; !is_cut && n <= RF_DEVICES_MAX; n++)
+		is_cut = step_map_is_closed(volume, n);
+	return is_cut;
 }
 
 /* Returns the number in a record of a volume, or 0. */
@@ -121,6 +131,14 @@ static uint64_t read_volume_number(const char *volume, const char *name)
 uint64_t rf_devices_get_epoch(const char *volume)
 {
 	return read_volume_number(volume, "epoch");
+}
+
+uint64_t rf_devices_get_deadline(const char *volume)
+{
+	if (!step_exists(step_volume_record(volume, "guarded")))
+		return 0;
+	return rf_map_read_deadline(
+		rf_record_path(RF_MAP_DEADLINE_FORMAT, rf_step_socket, volume));
 }
 
 /* The stop of another volume can remove the parent of the links. Returns 0 or -errno. */
@@ -186,11 +204,9 @@ static enum rf_step_result open_mapped_device(const char *volume, unsigned n, co
 	enum rf_step_result result;
 
 	mark_missing(volume, n);
-	result = step_map_create(volume, n, lun, text);
+	result = step_map_create(volume, n, lun, rf_devices_get_epoch(volume), text);
 	if (!result)
-		return publish_device(
-			volume, n, rf_record_path("/dev/mapper/%s", step_map_name(volume, n)),
-			text);
+		return publish_device(volume, n, step_map_node(volume, n), text);
 	if (step_exists(device_link(volume, n)))
 		unlink(step_device_record(volume, n, "missing"));
 	return result;
@@ -223,8 +239,7 @@ static enum rf_step_result open_device(const char *volume, unsigned n,
 	case DEVICE_UNFENCED:
 		if (step_check_record(
 			    rf_record_write(step_volume_record(volume, "guarded"), "%s", ""),
-			    volume, text) ||
-		    step_guard_start(volume, text))
+			    volume, text))
 			return RF_STEP_FAILED;
 		break;
 	case DEVICE_RESERVED:
@@ -253,7 +268,7 @@ enum rf_step_result rf_devices_start(const char *volume, char text[RF_STEP_TEXT_
 
 	if (result)
 		return result;
-	for (unsigned i = 0; !result && i < l.count && !is_cut_off(volume); i++)
+	for (unsigned i = 0; !result && i < l.count && !has_cut_marker(volume); i++)
 		result = open_device(volume, i + 1, &l.device[i], text);
 	if (is_cut_off(volume)) {
 		/* A concurrent cut may have missed the newest device. */
@@ -305,11 +320,15 @@ static void remove_device(void *text, const char *volume, unsigned n)
 
 enum rf_step_result rf_devices_cut(const char *volume, char text[RF_STEP_TEXT_BYTES])
 {
-	const enum rf_step_result result = step_maps_close(volume, text);
+	enum rf_step_result result;
 
+	mknod(step_volume_record(volume, "cut"), S_IFREG | 0644, 0);
+	result = step_maps_close(volume, text);
 	visit_devices(volume, "*.{proxy,client,nbd}", cut_connection, NULL);
+	/* A service that release 0.5.0 has started has a keeper, which delays the next leader.
+	 */
 	if (!result)
-		rf_keeper_stop(step_guard_lock(volume));
+		rf_keeper_stop(step_volume_record(volume, "guard"));
 	return result;
 }
 
@@ -350,7 +369,7 @@ enum rf_step_result rf_devices_stop(const char *volume, char text[RF_STEP_TEXT_B
 	if (result)
 		return result;
 	*text = 0;
-	visit_devices(volume, "*.{map,pin,file}", remove_device, text);
+	visit_devices(volume, "*.{source,missing,pin,file}", remove_device, text);
 	if (*text)
 		return RF_STEP_BUSY;
 	/* A concurrent cut can create its marker during the first attempt. */
@@ -403,11 +422,6 @@ enum rf_part_state rf_devices_observe(const char *volume, char text[RF_STEP_TEXT
 	if (!count)
 		return step_report(text, RF_PART_BROKEN, "Not all devices of %s are open.",
 				   volume);
-	if (step_exists(step_volume_record(volume, "guarded")) &&
-	    !rf_keeper_find(step_guard_lock(volume)))
-		return step_report(text, RF_PART_BROKEN,
-				   "The process that monitors the lease of %s has exited.",
-				   volume);
 	for (unsigned n = 1; n <= count; n++)
 		if (find_device_fault(volume, n, text))
 			return RF_PART_BROKEN;
@@ -452,11 +466,8 @@ bool step_devices_adopt(const char *volume)
 
 	if (!step_exists(step_volume_record(volume, "")) || rf_devices_get_epoch(volume))
 		return false;
-	if (!is_cut_off(volume)) {
+	if (!is_cut_off(volume))
 		visit_devices(volume, "*.{client,nbd}", adopt_connection, text);
-		if (step_exists(step_volume_record(volume, "guarded")))
-			step_guard_start(volume, text);
-	}
 	if (*text) {
 		fprintf(stderr, "%s\n", text);
 		return true;

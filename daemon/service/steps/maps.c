@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The fencer manages the maps, because it also closes them by itself. See maps.h. */
+/* Implements maps.h, and the growth of a map. */
 #include <errno.h>
-#include <glob.h>
-#include <stdlib.h>
+#include <poll.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -15,11 +13,39 @@
 #include "daemon/lib/sys/program.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "maps.h"
-#include "ringfence/control.h"
-#include "ringfence/limits.h"
+#include "ringfence/fence.h"
 
 #define CLOSE_MS 5000
-#define MAP_COMMAND(...) STEP_ARGV("ringfence", "--sys", "map", __VA_ARGS__)
+/* udev opens a map briefly after each change of its table. */
+#define REMOVE_MS 200
+#define REQUEST_RETRY_MS 50
+
+static void release_map(struct rf_map *map)
+{
+	if (map->control >= 0)
+		close(map->control);
+}
+
+#define scoped_map [[gnu::cleanup(release_map)]] struct rf_map
+
+/* Selects the map of device `n` by its name, and queries it. Returns 0 or -errno. */
+static int select_map(struct rf_map *map, const char *volume, unsigned n,
+		      struct rf_map_info *info)
+{
+	*map = (struct rf_map){.control = rf_map_open_control()};
+	*info = (struct rf_map_info){.state = RF_MAP_ABSENT};
+	snprintf(map->name, sizeof(map->name), RF_MAP_NAME_FORMAT, volume, n);
+	if (map->control < 0)
+		return map->control == -ENODEV ? 0 : map->control;
+	return rf_map_query(map, info);
+}
+
+/* The record `missing` exists from before the request, and `source` from its success. */
+static bool may_have_map(const char *volume, unsigned n)
+{
+	return step_exists(step_device_record(volume, n, "missing")) ||
+	       step_exists(step_device_record(volume, n, "source"));
+}
 
 enum rf_step_result step_map_check_lun(const char *volume, const char *lun,
 				       char text[RF_STEP_TEXT_BYTES])
@@ -40,26 +66,82 @@ enum rf_step_result step_map_check_lun(const char *volume, const char *lun,
 enum rf_step_result step_map_remove(const char *volume, unsigned n,
 				    char text[RF_STEP_TEXT_BYTES])
 {
-	struct step_output out;
+	const long long until_ms = rf_boot_ms() + REMOVE_MS;
+	scoped_map map = {.control = -1};
+	struct rf_map_info info;
+	int rc;
 
-	if (!step_exists(step_device_record(volume, n, "map")))
+	if (!may_have_map(volume, n))
 		return RF_STEP_OK;
-	if (step_run(MAP_COMMAND("remove", step_map_name(volume, n)), 0, &out))
-		return step_report(text, RF_STEP_BUSY, "%s: %s", volume, out.errors);
+	rc = select_map(&map, volume, n, &info);
+	if (!rc && info.state != RF_MAP_ABSENT)
+		while ((rc = rf_map_remove(&map)) == -EBUSY && step_pause(until_ms))
+			;
+	if (rc)
+		return step_report(text, RF_STEP_BUSY, "%s: Failed to remove the map %s: %s.",
+				   volume, map.name, rf_error_text(-rc));
+	unlink(step_map_node(volume, n));
 	unlink(step_device_record(volume, n, "source"));
 	unlink(rf_record_path(STEP_LINKS_DIR "/%s/%u", volume, n));
 	return RF_STEP_OK;
 }
 
-/*
- * The reservation fence closes each map that a file N.map names when the leadership ends. It
- * can miss a map that appears during that end, so the leadership is checked afterwards.
- */
-static enum rf_step_result map_lun(const char *volume, unsigned n, const char *lun, char *text)
+/* The request is idempotent, so it is repeated while the daemon or the fencer restarts. */
+static enum rf_step_result request_map(const char *volume, uint64_t epoch,
+				       const struct rf_fence_map *map, char *text)
 {
-	const char *name = step_map_name(volume, n);
+	const long long until_ms = rf_boot_ms() + STEP_SOON_MS;
+	struct rf_ctl_request q = {.verb = RF_CTL_MAP, .epoch = epoch};
+	struct rf_ctl_done done = {0};
+	int rc;
+
+	snprintf(q.volume, sizeof(q.volume), "%s", volume);
+	do {
+		const int fd = rf_ctl_connect(rf_step_socket);
+
+		rc = fd < 0 ? fd
+			    : rf_ctl_send(fd, &q, map, sizeof(*map))
+				      ?: rf_ctl_read_reply(fd, STEP_SOON_MS, NULL, NULL, &done);
+		if (fd >= 0)
+			close(fd);
+	} while ((rc ? rc == -EPIPE || rc == -ECONNRESET : done.code == RF_EXIT_AGAIN) &&
+		 rf_boot_ms() < until_ms && poll(NULL, 0, REQUEST_RETRY_MS) <= 0);
+	if (!rc)
+		return done.code ? step_fail(text, "%s: %s", volume, done.text) : RF_STEP_OK;
+	rf_ctl_format_error(text, RF_STEP_TEXT_BYTES, rf_step_socket, rc);
+	return RF_STEP_FAILED;
+}
+
+static bool is_node_of(const char *node, dev_t number)
+{
+	struct stat st;
+
+	return !stat(node, &st) && S_ISBLK(st.st_mode) && st.st_rdev == number;
+}
+
+/* udev creates its link after it has probed the map. Without udev, this creates a node. */
+static enum rf_step_result provide_node(const char *volume, unsigned n, char *text)
+{
+	const long long until_ms = rf_boot_ms() + STEP_SOON_MS;
+	const char *node = step_map_node(volume, n);
+	scoped_map map = {.control = -1};
+	struct rf_map_info info;
+	int rc = select_map(&map, volume, n, &info) ?: info.state == RF_MAP_ABSENT ? -ENXIO : 0;
+
+	while (!rc && !is_node_of(node, info.number)) {
+		if (step_exists("/run/udev/control") && step_pause(until_ms))
+			continue;
+		unlink(node);
+		rc = mknod(node, S_IFBLK | 0600, info.number) && errno != EEXIST ? -errno : 0;
+	}
+	return rc ? step_fail(text, "%s: Failed to create %s: %s.", volume, node,
+			      rf_error_text(-rc))
+		  : RF_STEP_OK;
+}
+
+static enum rf_step_result check_mappable(const char *volume, const char *lun, char *text)
+{
 	struct step_output out;
-	uint64_t epoch;
 	int status;
 
 	if (step_map_check_lun(volume, lun, text))
@@ -73,19 +155,14 @@ static enum rf_step_result map_lun(const char *volume, unsigned n, const char *l
 	if (status != RF_EXIT_BAD_VALUE) /* Only this status means that there is no area. */
 		return step_fail(text, "%s: Failed to check %s for a quorum area: %s", volume,
 				 lun, out.errors);
-	if (step_check_record(
-		    rf_record_write(step_device_record(volume, n, "map"), "%s\n", name), volume,
-		    text))
-		return RF_STEP_FAILED;
-	if (step_run(MAP_COMMAND("create", name, lun), 0, &out))
-		return step_fail(text, "%s: %s", volume, out.errors);
-	return step_check_leader(volume, &epoch, text);
+	return RF_STEP_OK;
 }
 
 /* A map that is in use is never redirected, because its user would not notice the change. */
 enum rf_step_result step_map_create(const char *volume, unsigned n, const char *lun,
-				    char text[RF_STEP_TEXT_BYTES])
+				    uint64_t epoch, char text[RF_STEP_TEXT_BYTES])
 {
+	struct rf_fence_map map = {.index = (uint16_t)(n - 1)};
 	const char *record = step_device_record(volume, n, "source");
 	char source[32], mapped[32];
 	struct stat st;
@@ -106,47 +183,69 @@ enum rf_step_result step_map_create(const char *volume, unsigned n, const char *
 				 "previous disk is in use. Take that disk offline in the "
 				 "application, and reload again.",
 				 volume, volume, n, lun);
-	return map_lun(volume, n, lun, text)
+	map.lun = (uint32_t)st.st_rdev;
+	return check_mappable(volume, lun, text)
+		       ?: request_map(volume, epoch, &map, text)
+		       ?: provide_node(volume, n, text)
 		       ?: step_check_record(rf_record_write(record, "%s\n", source), volume,
 					    text);
 }
 
-/* Returns the PID of a process that closes the map in a record, or -1. */
-static pid_t start_closing_map(const char *volume, const char *record)
+enum rf_step_result rf_devices_grow(const char *volume, unsigned n, dev_t lun,
+				    char text[RF_STEP_TEXT_BYTES])
 {
-	const char *name = step_map_name(volume, (unsigned)atoi(strrchr(record, '/') + 1));
+	const struct rf_fence_map map = {
+		.lun = (uint32_t)lun, .index = (uint16_t)(n - 1), .must_exist = true};
+
+	return request_map(volume, 0, &map, text);
+}
+
+bool step_map_is_closed(const char *volume, unsigned n)
+{
+	scoped_map map = {.control = -1};
+	struct rf_map_info info;
+
+	return step_exists(step_device_record(volume, n, "source")) &&
+	       !select_map(&map, volume, n, &info) && info.state == RF_MAP_CLOSED;
+}
+
+/* Returns the PID of a process that closes the map, 0 if it is not open, or -1. */
+static pid_t start_closing_map(const char *volume, unsigned n)
+{
+	scoped_map map = {.control = -1};
+	struct rf_map_info info;
 	pid_t pid;
 
-	return rf_spawn((char *const *)MAP_COMMAND("close", name), RF_INHERIT, &pid) ? -1 : pid;
+	if (!may_have_map(volume, n))
+		return 0;
+	if (select_map(&map, volume, n, &info))
+		return -1;
+	if (info.state != RF_MAP_OPEN)
+		return 0;
+	pid = rf_fork(NULL);
+	if (!pid)
+		_exit(!!rf_map_close(&map));
+	return pid;
 }
 
 enum rf_step_result step_maps_close(const char *volume, char text[RF_STEP_TEXT_BYTES])
 {
 	const long long until_ms = rf_boot_ms() + CLOSE_MS;
-	glob_t records = {0};
-	bool has_failed;
 	pid_t pid[RF_DEVICES_MAX];
-	size_t count;
+	bool has_failed = false;
 
-	/* `ringfence grow` checks this marker, so that it never restores a closed map. */
-	mknod(step_volume_record(volume, "cut"), S_IFREG | 0644, 0);
-	has_failed =
-		glob(step_volume_record(volume, "*.map"), 0, NULL, &records) == GLOB_NOSPACE;
-	count = MIN(records.gl_pathc, RF_DEVICES_MAX);
-	for (size_t i = 0; i < count; i++)
-		pid[i] = start_closing_map(volume, records.gl_pathv[i]);
-	for (size_t i = 0; i < count; i++) {
+	for (unsigned i = 0; i < RF_DEVICES_MAX; i++)
+		pid[i] = start_closing_map(volume, i + 1);
+	for (unsigned i = 0; i < RF_DEVICES_MAX; i++) {
 		const long long left_ms = until_ms - rf_boot_ms();
 
-		has_failed |=
-			pid[i] < 0 ||
-			rf_program_wait_within(pid[i], left_ms > 0 ? (uint32_t)left_ms : 0);
+		has_failed |= pid[i] < 0 ||
+			      (pid[i] && rf_program_wait_within(
+						 pid[i], left_ms > 0 ? (uint32_t)left_ms : 0));
 	}
-	globfree(&records);
 	if (!has_failed)
 		return RF_STEP_OK;
-	return step_report(text, RF_STEP_BUSY,
-			   "%s: Failed to cut off a device. Check its paths, and see the "
-			   "preceding message in the journal.",
-			   volume);
+	return step_report(
+		text, RF_STEP_BUSY,
+		"%s: Failed to cut off a device. Check its paths and the kernel log.", volume);
 }

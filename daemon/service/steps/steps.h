@@ -15,6 +15,8 @@
 #ifndef RF_DAEMON_SERVICE_STEPS_STEPS_H
 #define RF_DAEMON_SERVICE_STEPS_STEPS_H
 
+#include <sys/types.h>
+
 #include "daemon/service/definition.h"
 
 #define RF_STEP_TEXT_BYTES 400u
@@ -40,8 +42,8 @@ extern const char *rf_step_socket, *rf_step_config;
 
 /*
  * Opens the devices for the current leadership. Fails on a standby, and while devices that were
- * cut off have not been stopped. With `fence = expiry`, it also starts a process that cuts them
- * off when the lease ends, whatever the caller and the daemon do.
+ * cut off have not been stopped. The fencer closes the map of a LUN when the leadership ends,
+ * and with `fence = expiry` at the lease deadline, whatever the caller and the daemon do.
  *
  * If the devices are open, it adds those that were added, replaced or have returned. That is
  * the reload of ringfence-VOLUME-device.service.
@@ -62,6 +64,16 @@ enum rf_part_state rf_devices_observe(const char *volume, char text[RF_STEP_TEXT
 
 /* Returns the epoch for which the devices were opened, or 0 if none is recorded. */
 uint64_t rf_devices_get_epoch(const char *volume);
+/*
+ * Returns the time, as rf_boot_ns() counts it, at which the fencer closes the maps, or 0 if
+ * they have no deadline. A fencer that has failed no longer postpones that time. Does not
+ * block.
+ */
+uint64_t rf_devices_get_deadline(const char *volume);
+/* Makes the fencer extend the open map of device `n` to the size of its LUN, without waiting.
+ */
+enum rf_step_result rf_devices_grow(const char *volume, unsigned n, dev_t lun,
+				    char text[RF_STEP_TEXT_BYTES]);
 
 /* ---- The volume group, the mounts and the bind mounts of a service ---- */
 

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -261,14 +260,6 @@ enum rf_step_result step_start_keeper(const struct step_keeper *k,
 	if (shared != MAP_FAILED)
 		munmap(shared, RF_STEP_TEXT_BYTES);
 	return *text ? RF_STEP_FAILED : RF_STEP_OK;
-}
-
-/* Locking all pages at once would delay the takeover during which a keeper starts. */
-void step_raise_priority(void)
-{
-	mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT);
-	sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK,
-			   &(struct sched_param){.sched_priority = 1});
 }
 
 /* A request waits in the socket while the daemon restarts. */

@@ -13,10 +13,7 @@
 #define STEP_SOON_MS 10000
 
 #define STEP_LINKS_DIR "/dev/ringfence"
-/*
- * Has a directory for each volume whose devices are open. The reservation fencer reads the
- * files N.map, and `ringfence grow` reads the marker `cut`.
- */
+/* Has a directory for each volume whose devices are open. */
 #define STEP_DEVICES_DIR "/run/ringfence-devices"
 #define step_volume_record(volume, name) rf_record_path(STEP_DEVICES_DIR "/%s/%s", volume, name)
 #define step_device_record(volume, n, kind) \
@@ -66,8 +63,6 @@ struct step_keeper {
 /* Starts a keeper (see step_records.h) unless it runs, and waits until it is prepared. */
 enum rf_step_result step_start_keeper(const struct step_keeper *k,
 				      char text[RF_STEP_TEXT_BYTES]);
-/* Keeps CPU load and paging from delaying this process, if the host permits that. */
-void step_raise_priority(void);
 
 /* Sends a request to the daemon, and passes the rows of the reply to `row`. */
 enum rf_step_result step_query(unsigned verb, const char *volume, rf_ctl_row row, void *arg,

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/linear_map.h"
 #include "fence/fencer/driver.h"
 #include "daemon/lib/cache/filesystem.h"
 #include "daemon/lib/cache/page_cache.h"
@@ -19,8 +20,6 @@
 #include "ringfence/gate.h"
 
 #define CACHE_PARAM "cache="
-/* The names of a service's maps start with this prefix (daemon/service/steps/maps.h). */
-#define SERVICE_MAP_PREFIX "ringfence-"
 #define MS_NS 1000000ull
 #define RECHECK_MIN_NS (100 * MS_NS)
 #define RECHECK_MAX_NS (2000 * MS_NS)
@@ -137,7 +136,7 @@ static bool needs_no_flush(const struct rf_stack_device *device)
 	return !device->number ||
 	       (device->link == RF_STACK_HOLDER &&
 		(rf_block_matches(device->block, "dm/uuid", RF_GATE_UUID_PREFIX "*") ||
-		 rf_block_matches(device->block, "dm/name", SERVICE_MAP_PREFIX "*")));
+		 rf_block_matches(device->block, "dm/uuid", RF_MAP_UUID_PREFIX "*")));
 }
 
 static int visit_all_stacks(rf_stack_visitor *visit, struct rf_fence_reply *reply)

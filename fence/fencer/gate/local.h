@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Declares the two kinds of gate that the reservation fence of a volume can have on its host
- * (reservation/gate.c). Tests without device-mapper replace these drivers. Only the callbacks
- * start, serve and stop are required.
+ * Declares the two kinds of gate that the drivers `reservation` and `none` add on this host
+ * (reservation/gate.c, none.c). Tests without device-mapper replace these drivers. Only the
+ * callbacks start, serve and stop are required.
  */
 #ifndef RF_FENCE_FENCER_GATE_LOCAL_H
 #define RF_FENCE_FENCER_GATE_LOCAL_H
@@ -16,15 +16,9 @@
 extern const struct rf_driver rf_driver_lease_gate;
 
 /*
- * Closes the linear maps of a service, which have no deadline. Each file N.map in the directory
- * map=DIR contains the name of one map. The driver serves only REVOKE (linear.c).
+ * Owns the linear maps of the volume map=NAME, and serves only MAP and REVOKE (linear.c). With
+ * deadline-file=, the maps also close at the lease deadline.
  */
 extern const struct rf_driver rf_driver_linear_gate;
-
-/*
- * Run `ringfence-fencer --map` with the NULL-terminated arguments `create NAME DEVICE`, `close
- * NAME` or `remove NAME`. Returns 0, or -errno with a message in reply->text.
- */
-int rf_linear_gate_command(char *const *args, struct rf_fence_reply *reply);
 
 #endif

@@ -48,7 +48,7 @@ static void split_params(struct gated_array *g, char *const *params, char **arra
 {
 	static const char *const own[] = {
 		"name=", "map=", "disk=", "reads=", "refuse-as=", "flight=", "module=", NULL};
-	static const char *const shared[] = {"device=", "area=", "volume=", "node=", NULL};
+	static const char *const shared[] = {"area=", "volume=", "node=", NULL};
 
 	for (char *const *p = params; *p && !has_deadline(g); p++)
 		if (!strncmp(*p, "name=", 5))
@@ -58,7 +58,8 @@ static void split_params(struct gated_array *g, char *const *params, char **arra
 	for (; *params; params++) {
 		const bool is_own = g->gate_driver && has_key(*params, own);
 
-		if (is_own || (has_deadline(g) && has_key(*params, shared)))
+		if (is_own || (g->gate_driver && has_key(*params, shared)) ||
+		    (has_deadline(g) && !strncmp(*params, "device=", 7)))
 			*gate++ = *params;
 		if (!is_own)
 			*array++ = *params;
@@ -278,7 +279,9 @@ static void gated_serve(void *state, const struct rf_fence_request *request,
 {
 	struct gated_array *g = state;
 
-	if (g->gate_driver && request->verb == RF_FENCE_REVOKE)
+	if (g->gate_driver == &rf_driver_linear_gate && request->verb == RF_FENCE_MAP)
+		g->gate_driver->serve(g->gate, request, reply);
+	else if (g->gate_driver && request->verb == RF_FENCE_REVOKE)
 		revoke_epoch(g, request, reply);
 	else if (g->gate_driver && request->verb == RF_FENCE_EVICT)
 		evict_older_epochs(g, request, reply);
@@ -319,7 +322,7 @@ const struct rf_driver rf_driver_reservation = {
 		"    volume=N node=N    Set the volume number and the node ID\n"
 		"    pool=1             Serve the host leases of a pool\n"
 		"    name=NAME          Add a gate, with the parameters of the driver gate\n"
-		"    map=DIR            Close the maps of a service that this directory lists\n"
+		"    map=VOLUME         Own the maps of the service on this volume\n"
 		"    grace-ms=N         Wait this long after an unconfirmed abort (default "
 		"2000)\n"
 		"    abort-ms=N         Assume that an abort can run this long (default "

@@ -112,8 +112,7 @@ static void serve_next_request(struct host *h)
 
 static void run_fencer(void *who)
 {
-	static char *const gates[] = {[GATE_MAP] = "map=/run/data",
-				      [GATE_DEADLINE] = "name=data"};
+	static char *const gates[] = {[GATE_MAP] = "map=data", [GATE_DEADLINE] = "name=data"};
 	struct host *h = who;
 	const struct {
 		const char *key;

@@ -81,11 +81,12 @@ expect_exit 124 on a timeout 8 ringfence "${SERVICE[@]}"
 expect_output 'Waiting for ssh to log in on b'
 lab_filter 2 ''
 
-# The monitor of the lease gives up although the daemon keeps the lease, as after a slow restart.
-started=$(on a systemctl show -p InvocationID --value app)
-expect_exit 0 on a pkill -KILL -x ringfence-guard
-must 40 "the service restarts with a new monitor" on a sh -c "pgrep -x ringfence-guard && systemctl is-active app &&
-	! systemctl show -p InvocationID app | grep $started"
+# The supervisor closes the map at the lease deadline if both the daemon and its fencer hang.
+expect_exit 0 on a systemctl kill --signal STOP ringfenced
+must 15 "the map is closed" on a sh -c '[ "$(blockdev --getsz /dev/data-map)" = 0 ]'
+expect_exit 0 on a systemctl kill --signal CONT ringfenced
+must 40 "a stops the service" on a sh -c '! systemctl -q is-active app'
+await_first_line a 'when . takes over'
 await_first_line a '^data runs on'
 expect_exit 0 on a ringfence move data --to a
 

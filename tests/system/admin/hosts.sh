@@ -52,14 +52,18 @@ install_ssh() {
 		>"$MACHINE/lib/systemd/system/dropbear-lab.service"
 }
 
-# Only the units have /usr/local/sbin before /usr/bin in their PATH.
+# The containers cannot have their own device-mapper, so /dev/data-map stands for the map of a service.
 replace_maps() {
-	install -D "$LAB_ROOT/tests/system/admin/loop_map.py" "$MACHINE/usr/local/lib/loop_map.py"
-	install -D /dev/stdin "$MACHINE/usr/local/sbin/ringfence" <<-'END'
-		#!/bin/bash
-		[ "$1 $2" = "--sys map" ] || exec -a ringfence /usr/bin/ringfence "$@"
-		exec python3 -IS /usr/local/lib/loop_map.py "${@:3}"
-	END
+	local unit
+	install -D "$LAB_BUILD/lib/rf-loop-map.so" "$MACHINE/usr/local/lib/rf-loop-map.so"
+	say 'd /dev/mapper' >>"$MACHINE/etc/tmpfiles.d/luns.conf"
+	for unit in ringfenced ringfence-supervisor; do
+		install -Dm644 /dev/stdin "$MACHINE/lib/systemd/system/$unit.service.d/loop-map.conf" <<-'END'
+			[Service]
+			Environment=LD_PRELOAD=/usr/local/lib/rf-loop-map.so ASAN_OPTIONS=verify_asan_link_order=0
+			Environment=RF_MAP_DEVICE=/dev/data-map RF_MAP_STATE=/run/data-map
+		END
+	done
 }
 
 make_host() {

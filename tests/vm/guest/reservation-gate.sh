@@ -50,15 +50,15 @@ size=$(blockdev --getsz /dev/sda)
 dmsetup create -u mpath-data data --table "0 $size multipath 1 queue_if_no_path 0 1 1 round-robin 0 1 1 /dev/sda 1"
 dmsetup mknodes data
 
-start_reservation map=/tmp/maps
+start_reservation map=vol
 lead 1
 ringfence --sys unused $LUN && ok "without a service, the LUN can be mounted" || not_ok "the LUN is claimed"
-mkdir /tmp/maps && echo $MAP >/tmp/maps/1.map
-ringfence --sys map create $MAP $LUN
+ask map 1 0 1 $LUN; expect "the fencer creates a map" "ok 1: *"
+dmsetup mknodes
 DEV=/dev/mapper/$MAP
 is "the map covers the LUN and accepts writes" "$size ok" "$(blockdev --getsz $DEV) $(io write 0 1)"
 end_fencer
-start_reservation map=/tmp/maps
+start_reservation map=vol
 ask grant 1 30000; expect "a new fencer continues the epoch" "ok 1: *"
 is "the map outlasts a fencer" ok "$(io write 0 2)"
 exec 5<$DEV
@@ -68,19 +68,16 @@ ask evict 2; expect "a queued write prevents a new epoch" "failed 2: Cannot take
 release_write
 lead 2
 is "the map of the old epoch is closed" "error EIO" "$(target_of $MAP) $(io write 0 3)"
-ringfence --sys map remove $MAP 2>/dev/null && not_ok "an open map was removed" || ok "an open map stays"
 exec 5<&-
-ringfence --sys map remove $MAP && ringfence --sys map remove $MAP && ringfence --sys map close $MAP &&
-	[ ! -e $DEV ] && ok "a missing map counts as removed and closed" || not_ok "removal of the map"
+dmsetup remove $MAP
+ask map 1 0 1 $LUN; expect "the old epoch gets no map" "failed 1: *epoch 1 has ended*"
 ask revoke 2; expect "a revoke ignores a missing map" "ok 2: *"
 lead 3
-# The script of release 0.4.0 creates its map in this way.
+# Release 0.5.0 creates its maps without a UUID.
 dmsetup create $MAP --table "0 $size linear $LUN 0"
 ask revoke 3; expect "the revoke succeeds" "ok 3: *"
-is "the revoke closes a map of release 0.4.0" error "$(target_of $MAP)"
-ringfence --sys map remove $MAP && ringfence --sys map create $MAP $LUN && ringfence --sys map close $MAP
-is "a service can close its map" error "$(target_of $MAP)"
-ringfence --sys map remove $MAP
+is "the revoke closes a map of release 0.5.0" error "$(target_of $MAP)"
+dmsetup remove $MAP
 end_fencer
 
 DEV=/dev/mapper/vol

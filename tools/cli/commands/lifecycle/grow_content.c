@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Grows the layers above a LUN on the leader: the gate or linear map, and its content. */
 #include <blkid/blkid.h>
-#include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/statvfs.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/linear_map.h"
 #include "daemon/lib/sys/mount_table.h"
+#include "daemon/service/steps/steps.h"
 #include "ringfence/error.h"
 #include "lifecycle.h"
 #include "tools/cli/output.h"
@@ -21,7 +20,7 @@
 #define GATE_WAIT_MS 60000
 #define GATE_POLL_MS 100u
 
-/* Waits for the fencer, which extends the gate by itself (fence/fencer/gate/upkeep.c). */
+/* Waits for the fencer, which extends a gate or a map in the background. */
 static int await_gate_size(const char *gate, uint64_t bytes)
 {
 	long long end_ms = rf_boot_ms() + GATE_WAIT_MS;
@@ -30,7 +29,7 @@ static int await_gate_size(const char *gate, uint64_t bytes)
 		if (rf_boot_ms() > end_ms)
 			return fail(
 				RF_EXIT_TIMED_OUT,
-				"%s: Timed out while waiting for the gate %s to grow. Check "
+				"%s: Timed out while waiting for %s to grow. Check "
 				"`journalctl -u ringfenced`. If ringfence was upgraded during "
 				"this leadership, run `ringfence move` first.",
 				hosts_local()->name, gate);
@@ -39,59 +38,17 @@ static int await_gate_size(const char *gate, uint64_t bytes)
 	return 0;
 }
 
-static bool is_linear_map(const char *map)
+/* Only the fencer can extend a map without the risk of restoring one that it is closing. */
+static int grow_linear_map(const char *volume, unsigned n, const char *lun)
 {
-	const struct host_command query = {.argv = HOST_ARGV("dmsetup", "table", map),
-					   .timeout_ms = HOST_STEP_MS};
-	struct host_output table;
-	bool is_linear =
-		!host_run(hosts_local(), &query, &table) && strstr(table.text, " linear ");
+	char text[RF_STEP_TEXT_BYTES];
 
-	host_output_free(&table);
-	return is_linear;
-}
-
-/* Returns true if the supervisor has begun to cut off the volume's maps. */
-static bool is_volume_cut_off(const char *volume)
-{
-	char marker[PATH_MAX];
-
-	snprintf(marker, sizeof(marker), "/run/ringfence-devices/%s/cut", volume);
-	return !access(marker, F_OK);
-}
-
-/*
- * Extends the linear map of a service. A map that was cut off must never work again, so the
- * check follows the load. A cutoff that starts later replaces the loaded table.
- */
-static int grow_linear_map(const char *volume, const char *map, const char *lun, uint64_t bytes)
-{
-	const char *action = "grow the linear map of the service";
-	dev_t number = rf_block_device_number(lun);
-	char table[96];
-	int rc;
-
-	snprintf(table, sizeof(table), "0 %" PRIu64 " linear %u:%u 0", bytes / 512,
-		 major(number), minor(number));
-	rc = host_run_step(hosts_local(), action,
-			   HOST_ARGV("dmsetup", "load", map, "--table", table));
-	if (rc)
-		return rc;
-	if (is_volume_cut_off(volume))
-		host_run_step(hosts_local(), "cut off the linear map",
-			      HOST_ARGV("dmsetup", "wipe_table", "--force", "--noflush",
-					"--nolockfs", "--noudevsync", map));
-	else if (!is_linear_map(map))
-		host_run_step(hosts_local(), "discard the new table",
-			      HOST_ARGV("dmsetup", "clear", map));
-	else
-		return host_run_step(
-			hosts_local(), action,
-			HOST_ARGV("dmsetup", "resume", "--nolockfs", "--noflush", map));
-	return fail(RF_EXIT_AGAIN,
-		    "%s: Cannot grow %s, because its service is stopping. Check `ringfence "
-		    "status`.",
-		    hosts_local()->name, map);
+	rf_step_socket = tool.socket;
+	if (rf_devices_grow(volume, n, rf_block_device_number(lun), text))
+		return fail(RF_EXIT_AGAIN, "%s: Failed to grow the map of the service. %s",
+			    hosts_local()->name, text);
+	out_note_change(true);
+	return 0;
 }
 
 static bool is_physical_volume(const char *device)
@@ -142,7 +99,7 @@ static void find_top_device(const struct rf_config *config, const struct rf_conf
 			 rf_config_gate(v, i, gate, sizeof(gate)));
 		return;
 	}
-	snprintf(path, RF_CONFIG_PATH_BYTES, MAPPER_DIR "ringfence-%s-%u", v->name, i + 1);
+	snprintf(path, RF_CONFIG_PATH_BYTES, MAPPER_DIR RF_MAP_NAME_FORMAT, v->name, i + 1);
 	if (!rf_block_device_number(path))
 		snprintf(path, RF_CONFIG_PATH_BYTES, "%s", rf_config_device(config, v, i));
 }
@@ -193,7 +150,7 @@ int grow_volume_content(const struct rf_config *config, const struct rf_config_v
 	if (rf_config_find_fence(v, RF_CAP_MAPS_DEVICE))
 		rc = await_gate_size(top, bytes - offset_bytes);
 	else if (strcmp(top, lun) && grow_get_device_bytes(top) < bytes)
-		rc = grow_linear_map(v->name, top + strlen(MAPPER_DIR), lun, bytes);
+		rc = grow_linear_map(v->name, i + 1, lun) ?: await_gate_size(top, bytes);
 	if (rc)
 		return rc;
 	rc = rf_mount_find(rf_block_device_number(top), "rw", &m);
