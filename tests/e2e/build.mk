@@ -51,6 +51,7 @@ E2E_TESTS := \
 	tests/e2e/leader-kill.sh \
 	tests/e2e/handover.sh \
 	tests/e2e/drain.sh \
+	tests/e2e/end-device-change.sh \
 	tests/e2e/end-lapse.sh \
 	tests/e2e/end-leftover.sh \
 	tests/e2e/end-without-daemon.sh \

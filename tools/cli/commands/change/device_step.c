@@ -209,8 +209,43 @@ static int refresh_service_devices(const struct list_change *c)
 		    has_reply ? reply.text : "The supervisor does not respond.");
 }
 
+/* Returns the epoch in which this host leads the volume, or 0. */
+static uint64_t get_own_epoch(const struct list_change *c)
+{
+	struct status_volume v;
+
+	return !c->v->is_pool && !control_get_volume_quiet(c->v->name, &v) &&
+			       v.role == RF_ROLE_ACTIVE
+		       ? v.epoch
+		       : 0;
+}
+
+/* Waits for the orderly stop if the change ends that epoch, and reports a failure. */
+static int check_stop(const struct list_change *c, uint64_t epoch)
+{
+	char text[RF_CTL_TEXT_BYTES] = "";
+	struct rf_ctl_request request;
+	int rc;
+
+	if (!epoch || !c->has_changed ||
+	    !devices_change_ends_epoch(c->v, c->edit.sets_numbering) ||
+	    control_init_request(&request, RF_CTL_MOVE, c->v->name))
+		return 0;
+	request.node = disk_config()->node;
+	request.epoch = epoch;
+	while ((rc = control_query_text(&request, nullptr, nullptr, text)) == RF_EXIT_TIMED_OUT)
+		tool_sleep_ms(POLL_MS);
+	if (!rc)
+		return 0;
+	return fail(rc,
+		    "%s: This host uses the new list of LUNs, but unsynced data may be lost. "
+		    "%s Repeat the command for the other hosts.",
+		    c->v->name, text);
+}
+
 static int switch_list(const struct list_change *c, const struct device_request *r)
 {
+	const uint64_t epoch = install_is_daemon_running() ? get_own_epoch(c) : 0;
 	bool is_applied = false;
 	int rc = config_edit_list(disk_config(), &c->edit);
 
@@ -232,7 +267,7 @@ static int switch_list(const struct list_change *c, const struct device_request 
 		restore_list(c);
 		apply_lun_list(&is_applied);
 	}
-	return rc ?: (r->remove ? remove_surplus_gate(c) : 0) ?: refresh_service_devices(c);
+	return rc ?: (r->remove ? remove_surplus_gate(c) : 0) ?: refresh_service_devices(c) ?: check_stop(c, epoch);
 }
 
 int devices_change_here(const struct device_request *r)
