@@ -316,6 +316,8 @@ static void on_daemon_signal(struct rf_op *op, int res, bool more)
 		else if (info.ssi_signo == SIGUSR2 ? !rf_restart_request_exit(d)
 						   : !rf_restart_absorb_stop_signal())
 			begin_shutdown(d);
+		else if (info.ssi_signo == SIGUSR2)
+			rf_reload_preview_restart(d);
 	}
 	if (!more)
 		rf_loop_poll(d->loop, op, d->signal_fd);

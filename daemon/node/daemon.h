@@ -241,6 +241,7 @@ struct volume_state {
 	 * 0 or the configured pre-campaign hook script has not yet succeeded.
 	 */
 	bool abstains;
+	bool is_declined; /* The daemon exits for a restart, and its successor cannot resume. */
 	/* In the current leadership, leader-command fails, or that or a service has failed. */
 	bool is_command_failing, is_service_failing;
 	/*
@@ -335,7 +336,8 @@ struct daemon {
 	bool has_units;
 	/* A helper process has exited, and only a daemon restart replaces it. */
 	bool helper_died;
-	bool is_control_full; /* The control server would refuse a further session. */
+	bool is_reading_next_config; /* A restart waits for the list of declined volumes. */
+	bool is_control_full;        /* The control server would refuse a further session. */
 	/* A helper process has exited, and the daemon is trying to restart it. */
 	bool is_helper_restarting;
 	/* The messages of the faults that host_monitor.c detects; "" = not active. */

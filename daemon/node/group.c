@@ -25,8 +25,9 @@ static bool owns_volume(const struct rf_core_volume *v)
 
 static bool can_campaign_for(const struct volume_state *m, const struct rf_core_volume *v)
 {
-	return !m->abstains && !m->fence_unavailable && !m->device_missing[0] &&
-	       !v->backs_off && !v->has_no_device && !rf_unsafe_is_refused(m);
+	return !m->abstains && !m->is_declined && !*m->leftover && !m->fence_unavailable &&
+	       !m->device_missing[0] && !v->backs_off && !v->has_no_device &&
+	       !rf_unsafe_is_refused(m);
 }
 
 static void set_first_match(const struct volume_state **first, const struct volume_state *m,

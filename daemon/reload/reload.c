@@ -17,6 +17,7 @@
 #include "daemon/lib/sys/text.h"
 #include "daemon/node/daemon.h"
 #include "daemon/restart/checkpoint.h"
+#include "daemon/restart/declined.h"
 #include "daemon/storage/scrub.h"
 #include "added_devices.h"
 #include "devices.h"
@@ -27,7 +28,15 @@
 
 #define DEFERRED_POLL_NS 200000000ull
 
-enum reload_packet_kind { RELOAD_WARNING = 1, RELOAD_CHANGE, RELOAD_FENCER, RELOAD_END };
+enum reload_request_key { RELOAD_APPLY, RELOAD_PREVIEW, RELOAD_KEYS };
+/* The last two kinds complete a request. */
+enum reload_packet_kind {
+	RELOAD_WARNING = 1,
+	RELOAD_CHANGE,
+	RELOAD_FENCER,
+	RELOAD_END,
+	RELOAD_DECLINED
+};
 
 /* The keys of a volume or pool that can change without a restart. */
 struct reloaded_volume {
@@ -66,6 +75,7 @@ struct reload_packet {
 		struct rf_ctl_change change;
 		uint32_t fencer_volume; /* The volume whose temporary fencer is attached. */
 		struct reloaded_config result;
+		bool is_declined[RF_CONFIG_VOLUMES_MAX];
 	};
 };
 
@@ -73,7 +83,7 @@ struct rf_reload {
 	struct daemon *daemon;
 	const char *path;
 	struct rf_helper_client client;
-	struct rf_helper_slot slot; /* Only one reload runs at a time. */
+	struct rf_helper_slot slot[RELOAD_KEYS]; /* Only one reload runs at a time. */
 	bool is_queued;
 	struct rf_device_change *device_change;
 	/*
@@ -314,6 +324,15 @@ static void merge_reloadable_keys(struct reload_helper *h, struct reloaded_confi
 	*h->daemon->keys = f->keys;
 }
 
+/* The next daemon does not use an invalid configuration, so that declines nothing. */
+static void preview_restart(struct reload_helper *h)
+{
+	h->packet = (struct reload_packet){.kind = RELOAD_DECLINED, .is_declined = {}};
+	if (!rf_config_load(h->loaded, h->daemon->reload->path, nullptr, nullptr, (char[512]){},
+			    512))
+		rf_restart_find_declined(h->daemon, h->loaded, h->packet.is_declined);
+}
+
 static void handle_reload_request(struct rf_helper_server *server,
 				  const struct rf_helper_request *q)
 {
@@ -325,7 +344,10 @@ static void handle_reload_request(struct rf_helper_server *server,
 	struct reload_helper *h = server->ctx;
 	int fd = -1, rc;
 
-	(void)q;
+	if (q->key == RELOAD_PREVIEW) {
+		preview_restart(h);
+		return;
+	}
 	h->needs_restart = false;
 	rf_file_check_begin_reload();
 	rc = load_and_validate(h, &f, &fd);
@@ -380,6 +402,12 @@ int rf_reload_request(void *ctx)
 		r->applied = r->needs_restart = 0;
 	}
 	return rc;
+}
+
+void rf_reload_preview_restart(struct daemon *d)
+{
+	d->is_reading_next_config |= !rf_helper_client_submit(
+		&d->reload->client, (struct rf_helper_request){.key = RELOAD_PREVIEW}, 0);
 }
 
 void rf_reload_on_signal(struct daemon *d)
@@ -506,7 +534,15 @@ static void on_reload_helper_exit(void *ctx, bool had_pending)
 
 static bool is_partial_reply(const void *reply)
 {
-	return ((const struct reload_packet *)reply)->kind != RELOAD_END;
+	return ((const struct reload_packet *)reply)->kind < RELOAD_END;
+}
+
+static void decline_volumes(struct daemon *d, const bool *is_declined)
+{
+	d->is_reading_next_config = false;
+	for (uint32_t i = 0; i < d->config.volumes; i++)
+		if (is_declined[i])
+			rf_restart_decline(&d->volume_state[i]);
 }
 
 static void on_reload_reply(void *ctx, const struct rf_helper_request *q, int fd[RF_HELPER_FDS])
@@ -521,6 +557,8 @@ static void on_reload_reply(void *ctx, const struct rf_helper_request *q, int fd
 		report_reload_change(r, &p->change);
 	if (p->kind == RELOAD_FENCER)
 		rf_added_devices_attach(r->daemon, p->fencer_volume, fd);
+	if (p->kind == RELOAD_DECLINED)
+		decline_volumes(r->daemon, p->is_declined);
 	if (p->kind != RELOAD_END)
 		return;
 	finish_reload(r, &p->result, fd[0]);
@@ -543,8 +581,8 @@ int rf_reload_start(struct daemon *d, const char *path)
 					      .ctx = r,
 					      .reply = &r->packet,
 					      .reply_bytes = sizeof(r->packet),
-					      .slot = &r->slot,
-					      .slots = 1};
+					      .slot = r->slot,
+					      .slots = RELOAD_KEYS};
 	return rf_helper_client_start(&r->client, "ringfence-conf", serve_reload_requests, d);
 }
 

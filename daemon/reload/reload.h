@@ -32,6 +32,8 @@ void rf_reload_attach(struct daemon *daemon);
 int rf_reload_request(void *daemon);
 /* Starts a reload for SIGHUP, or queues it if another reload is in progress. */
 void rf_reload_on_signal(struct daemon *daemon);
+/* Gives up the volumes that the next daemon cannot resume with the present files. */
+void rf_reload_preview_restart(struct daemon *daemon);
 void rf_reload_stop(struct daemon *daemon);
 
 /*

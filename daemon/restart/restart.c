@@ -25,9 +25,11 @@
 #include "daemon/stop/daemon_side.h"
 #include "daemon/watchdog/policy.h"
 #include "checkpoint.h"
+#include "declined.h"
 #include "ringfence/error.h"
 
 #define IDLE_POLL_NS RF_MS_NS
+#define STOP_POLL_NS (50 * RF_MS_NS)
 #define IDLE_TIMEOUT_NS (2000 * RF_MS_NS)
 /*
  * Maximum time to wait for running operations to finish before the daemon restarts with
@@ -424,7 +426,8 @@ static bool is_daemon_idle(const struct daemon *d)
 		    (d->volume_state[i].role > RF_ROLE_CANDIDATE &&
 		     d->volume_state[i].role != RF_ROLE_ACTIVE))
 			return false;
-	return !rf_hooks_pending_count(d->hooks) && rf_control_is_idle(d->control);
+	return !d->is_reading_next_config && !rf_hooks_pending_count(d->hooks) &&
+	       rf_control_is_idle(d->control);
 }
 
 /*
@@ -452,6 +455,14 @@ static void on_restart_exit_timer(struct rf_timer *t, uint64_t now_ns)
 	struct daemon *d = t->owner;
 	bool is_quiescent = rf_log_is_idle(), is_shutting_down = false;
 
+	/* Each step of an orderly stop has a limit of its own. */
+	if (restart_state.is_requested && !d->leaving &&
+	    rf_restart_awaits_declined(d, now_ns >= restart_state.exit_deadline_ns)) {
+		restart_state.exit_deadline_ns = now_ns + restart_state.idle_timeout_ns;
+		rf_sd_notify_extend_timeout(rf_shutdown_timeout_ms(d));
+		rf_loop_set_timer(d->loop, t, now_ns + STOP_POLL_NS);
+		return;
+	}
 	for (uint32_t a = 0; a < d->areas; a++) {
 		struct area_state *p = d->area_state[a];
 

@@ -37,6 +37,19 @@ sed -i "s|^device = .*|device = $LAB/alias|" "$LAB/node1.conf"
 restart_daemon USR2 1
 ending_expect_orderly "$epoch"
 expect_session_lost "$ENDING_RUN"
+expect "the old daemon has stopped with a renewed lease" eval "sed '/ restarting /q' '$LAB/node1.log' | grep -q ' stopping .*cause=shutdown'"
+
+say "The daemon restarts while the reconcile hook runs."
+printf '#!/bin/sh\n# ringfence-events: reconcile\nwhile [ -e %s ]; do sleep 0.05; done\n' "$LAB/slow" >"$LAB/hooks/30-slow"
+chmod 755 "$LAB/hooks/30-slow"
+must 60 "node 1 leads" lab_is_leader 1
+epoch=$(($(lab_epoch 1) + 1))
+touch "$LAB/slow"
+expect_exit 0 tool 1 resign "$LAB_VOLUME"
+must 60 "reconcile begins" grep -qx "reconcile $epoch" "$LAB/events"
+restart_daemon USR2 1
+rm "$LAB/slow"
+expect "pre-demote has run" grep -qx "pre-demote $epoch" "$LAB/events"
 
 say "The daemon crashes twice, and the standby waits for the stop."
 lead
@@ -81,7 +94,7 @@ lead
 runner=$(pgrep -x -P "${LAB_DAEMON[1]}" ringfence-hooks)
 touch "$LAB/stop-waits"
 sed -i "s|^device = .*|device = $LAB_DATA|" "$LAB/node1.conf"
-restart_daemon USR2 1
+restart_daemon KILL 1
 must 30 "the stop begins" grep -qx "pre-demote $epoch" "$LAB/events"
 expect_exit 0 nsenter --mount --target "$runner" umount --lazy "$LAB/mnt"
 kill -KILL "$runner"

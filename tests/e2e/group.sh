@@ -38,6 +38,7 @@ for i in 1 2; do
 	cat >"$LAB/hooks$i/note" <<-END
 		#!/bin/sh
 		[ \$1 != promote ] || echo \$2 >>"$LAB/promoted$i"
+		[ "\$1 \$2" != "demote log" ] || [ ! -e "$LAB/leftover$i" ] || exit 1
 		[ "\$1 \$2" = "reconcile log" ] || exit 0
 		while [ -e "$LAB/slow" ]; do sleep 0.05; done
 		[ ! -e "$LAB/refuses$i" ]
@@ -85,4 +86,12 @@ rm "$LAB/refuses1"
 expect_exit 0 tool 1 resume
 lab_kill_node 2
 must 15 "after a crash all are taken over" leads_all 1
+
+touch "$LAB/leftover1"
+expect_exit 0 tool 1 resign vol0
+must 10 "the failed demote hook is a fault" lab_has_logged 1 "degraded volume=log cause=leftover"
+epoch=$(lab_epoch 1)
+never 3 "a node with a leftover takes a part of the group" eval "[ \$(lab_epoch 1) != $epoch ]"
+rm "$LAB/leftover1"
+must 30 "the node leads when nothing is left" leads_all 1
 say "group: three volumes, one leader"
