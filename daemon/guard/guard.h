@@ -68,9 +68,11 @@ struct rf_guard_identity {
 #define RF_GUARD_STOP_UNITS 0x80000u
 #define RF_GUARD_WRITE_BACK 0x100000u    /* Write back, and unmount the services. */
 #define RF_GUARD_FIND_LEFTOVER 0x200000u /* Fail with EBUSY, and name what is left. */
-/* The guard serves these two requests even during another one, and sends no result. */
+/* The guard serves these two requests, and THAW alone, even during another one, and sends no
+ * result. */
 #define RF_GUARD_KILL 0x400000u  /* Kill all jobs and units now. */
 #define RF_GUARD_PROBE 0x800000u /* Read each device. */
+#define RF_GUARD_STEPS 0xffffffu
 /* These flags describe the epoch. */
 #define RF_GUARD_WAS_WATCHED 0x1000000u /* A guard has completed RF_GUARD_WATCH for it. */
 #define RF_GUARD_HAS_UNITS 0x2000000u
@@ -114,7 +116,7 @@ enum rf_guard_packet : uint32_t {
 	RF_GUARD_RESULT,
 	RF_GUARD_GREETING,     /* The packet only shows that the guard runs. */
 	RF_GUARD_PROGRESS,     /* A stop advances, and the text names what it waits for. */
-	RF_GUARD_DEVICES_WORK, /* All devices have answered RF_GUARD_PROBE. */
+	RF_GUARD_DEVICES_WORK, /* A device has answered RF_GUARD_PROBE. */
 };
 
 struct rf_guard_reply {
@@ -191,6 +193,9 @@ struct rf_guard_epoch {
 void rf_guard_epoch_serve(struct rf_guard_epoch *epoch,
 			  const struct rf_guard_epoch_request *request,
 			  struct rf_guard_reply *reply);
+/* Begin to thaw the filesystems on the volume. */
+void rf_guard_epoch_thaw(const struct rf_guard_epoch *epoch,
+			 const struct rf_guard_epoch_request *request);
 /* Begin a probe, unless the last one still waits for a device. */
 void rf_guard_epoch_probe(struct rf_guard_epoch *epoch,
 			  const struct rf_guard_epoch_request *request);

@@ -49,7 +49,7 @@ static void report_progress(void *epoch, const char *awaited)
 	(void)!write(e->reports, &r, sizeof(r));
 }
 
-static void thaw_storage(const struct rf_guard_epoch *e, const struct rf_guard_epoch_request *q)
+void rf_guard_epoch_thaw(const struct rf_guard_epoch *e, const struct rf_guard_epoch_request *q)
 {
 	const struct rf_volume_storage storage = describe_storage(e, q);
 	struct rf_volume_devices list;
@@ -129,6 +129,9 @@ static void write_back_and_unmount(struct rf_guard_epoch *e,
 	char warning[RF_WRITEBACK_TEXT_BYTES] = "";
 	bool is_written;
 
+	/* A script may have frozen its filesystem. The thaw would delay a service's unmount. */
+	if (e->watch.devices && !rf_writeback_has_service(e->volume))
+		rf_guard_epoch_thaw(e, q);
 	writeback.warning = warning;
 	is_written = rf_volume_write_back(&storage, writeback, r->text);
 	/* A process that kept a filesystem busy may have written until it was killed. */
@@ -200,7 +203,7 @@ void rf_guard_epoch_serve(struct rf_guard_epoch *e, const struct rf_guard_epoch_
 	else if (q->epoch != e->epoch)
 		begin_epoch_work(e, q);
 	if (q->flags & RF_GUARD_THAW)
-		thaw_storage(e, q);
+		rf_guard_epoch_thaw(e, q);
 	if (q->flags & RF_GUARD_WATCH)
 		watch_devices(e, q, r);
 	if (q->flags & RF_GUARD_PREPARE_STOP)
@@ -218,10 +221,12 @@ static void *run_probe(void *epoch)
 	struct rf_guard_epoch *e = epoch;
 	const struct rf_volume_storage storage = describe_storage(e, &e->probe);
 	struct rf_volume_devices list;
-	bool has_answered = !rf_volume_list_devices(&storage, &list) && list.bytes;
+	bool has_answered = false;
 
+	/* A volume with `missing-devices` has data to save although a LUN has failed. */
+	(void)rf_volume_list_devices(&storage, &list);
 	rf_each_path (list.paths, list.bytes, path)
-		has_answered = has_answered && rf_device_answers(path);
+		has_answered = has_answered || rf_device_answers(path);
 	free(list.paths);
 	if (has_answered)
 		(void)!write(e->reports,

@@ -269,6 +269,10 @@ static bool serve_urgent_steps(struct guard *g, const struct rf_guard_epoch_requ
 		rf_guard_epoch_probe(&g->epoch, q);
 		return true;
 	}
+	if ((q->flags & RF_GUARD_STEPS) == RF_GUARD_THAW) {
+		rf_guard_epoch_thaw(&g->epoch, q);
+		return true;
+	}
 	g->id.lease_ms = (uint32_t)q->lease_ms;
 	g->epoch.kill_ns = q->kill_ns;
 	rf_guard_jobs_kill(g->job.directory, g->id.name, !(q->flags & RF_GUARD_KILL));

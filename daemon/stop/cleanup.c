@@ -12,6 +12,7 @@
 
 #include "daemon/hooks/dispatch.h"
 #include "daemon/lib/format/timing.h"
+#include "daemon/node/fencer_args.h"
 #include "state.h"
 
 #define SEARCH_MIN_MS 50u
@@ -155,6 +156,12 @@ static bool is_epoch_clean(const struct rf_volume_stop *s)
 	       !s->has_clients && s->done & RF_GUARD_FIND_LEFTOVER && !s->link.work;
 }
 
+/* A thaw writes, and only a fence keeps those writes from the data of the next leader. */
+static uint32_t get_thaw_step(const struct rf_volume_stop *s)
+{
+	return rf_fencer_is_needed(rf_config_of(rf_stop_volume(s))) ? RF_GUARD_THAW : 0;
+}
+
 /* A search during the release would delay the next leader, and would find stopping programs. */
 static void search_if_due(struct rf_volume_stop *s, uint64_t now_ns)
 {
@@ -166,7 +173,7 @@ static void search_if_due(struct rf_volume_stop *s, uint64_t now_ns)
 		return;
 	s->search_ns = now_ns + SEARCH_MAX_MS * RF_MS_NS;
 	rf_epoch_guard_request(s, RF_GUARD_END_EPOCH | RF_GUARD_FIND_LEFTOVER |
-					  (*s->found ? RF_GUARD_THAW : 0));
+					  (*s->found ? get_thaw_step(s) : 0));
 	if (!s->link.work)
 		s->search_ns = 0;
 }
@@ -190,8 +197,8 @@ uint64_t rf_cleanup_advance(struct rf_volume_stop *s, uint64_t now_ns)
 	}
 	if (!(s->done & RF_GUARD_END_EPOCH)) {
 		s->search_ns = 0;
-		rf_epoch_guard_request(s,
-				       RF_GUARD_END_EPOCH | (was_stopped ? 0 : RF_GUARD_THAW));
+		rf_epoch_guard_request(s, RF_GUARD_END_EPOCH |
+						  (was_stopped ? 0 : get_thaw_step(s)));
 	} else if (!s->link.work) {
 		search_if_due(s, now_ns);
 	}

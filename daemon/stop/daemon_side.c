@@ -126,6 +126,9 @@ static void begin_work_if_ready(struct rf_volume_stop *s, uint64_t now_ns)
 	if (!hook.hook.epoch || (s->step >= RF_EPOCH_STEP_CLOSING && !*leftover))
 		return;
 	if (s->step == RF_EPOCH_STEP_NONE) {
+		/* The epochs of a quorum area that was formatted again begin at 1. */
+		if (s->record.stopped_epoch >= hook.hook.epoch)
+			s->record.stopped_epoch = 0;
 		rf_epoch_enter(s, hook.hook.epoch);
 		rf_stop_set_step(s, RF_EPOCH_STEP_WATCH);
 		if (!rf_epoch_guard_watches(s))

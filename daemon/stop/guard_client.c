@@ -11,6 +11,7 @@
 
 #include "daemon/lib/cache/writeback.h"
 #include "daemon/lib/format/fence_caps.h"
+#include "daemon/lib/format/timing.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/data_path.h"
 #include "daemon/node/fencer_args.h"
@@ -44,7 +45,7 @@ static void disconnect_guard(struct rf_volume_stop *s)
 {
 	rf_guard_link_close(&s->link, s->daemon->stops->epoll);
 	s->done = 0;
-	s->is_probe_unread = false;
+	s->probed_ns = 0;
 	s->needs_fresh_guard = true;
 }
 
@@ -152,8 +153,10 @@ void rf_epoch_guard_request(struct rf_volume_stop *s, uint32_t steps)
 /* A guard that does not read would otherwise have no room left for its next request. */
 void rf_epoch_guard_notify(struct rf_volume_stop *s, uint32_t step)
 {
-	if (step == RF_GUARD_KILL || !s->is_probe_unread)
-		s->is_probe_unread = send_steps(s, step) && step == RF_GUARD_PROBE;
+	if (step == RF_GUARD_PROBE && s->probed_ns)
+		return;
+	if (send_steps(s, step) && step == RF_GUARD_PROBE)
+		s->probed_ns = rf_loop_clock_ns();
 }
 
 bool rf_epoch_guard_receive(struct rf_volume_stop *s, struct rf_guard_reply *r, uint32_t *work)
@@ -163,7 +166,7 @@ bool rf_epoch_guard_receive(struct rf_volume_stop *s, struct rf_guard_reply *r, 
 				      : rf_guard_link_receive(&s->link, s->daemon->guard_forker,
 							      r, &fd);
 
-	s->is_probe_unread = false;
+	s->probed_ns = 0;
 	if (fd >= 0)
 		close(fd);
 	if (rc < 0)
@@ -179,12 +182,21 @@ bool rf_epoch_guard_receive(struct rf_volume_stop *s, struct rf_guard_reply *r, 
 	return true;
 }
 
+/* The guard greets each probe at once, and its successor must still have time for the stop. */
+static bool has_ignored_probe(const struct rf_volume_stop *s, uint64_t now_ns)
+{
+	const uint64_t limit_ns = MAX(RF_GUARD_HEARTBEAT_S * 1000 * RF_MS_NS,
+				      rf_timing_stop_reserve_ns(rf_stop_timing(s)) / 4);
+
+	return s->probed_ns && s->overdue_ns && now_ns >= s->probed_ns + limit_ns;
+}
+
 void rf_epoch_guard_check(struct rf_volume_stop *s, uint64_t now_ns)
 {
 	if (now_ns < s->check_ns)
 		return;
 	s->check_ns = now_ns + RF_GUARD_CHECK_NS;
-	if (!rf_guard_link_is_hung(&s->link))
+	if (!rf_guard_link_is_hung(&s->link) && !has_ignored_probe(s, now_ns))
 		return;
 	rf_guard_link_kill(&s->link);
 	replace_guard(s, "does not run", "");

@@ -15,6 +15,8 @@
 #define KILL_MARGIN_NS (1000 * RF_MS_NS)
 /* The programs are notified after this time, even if the guard is not ready. */
 #define PREPARE_NS (2000 * RF_MS_NS)
+/* A backup may freeze a filesystem after the stop has begun. */
+#define THAW_INTERVAL_NS (2000 * RF_MS_NS)
 #define INCOMPLETE_TEXT "The leadership ended before the writeback was complete."
 
 #define for_each_in_stop_group(s, o)                                                        \
@@ -99,6 +101,7 @@ static void stop_programs(struct rf_volume_stop *s, uint64_t now_ns)
 	s->hook_ns = now_ns + KILL_MARGIN_NS +
 		     (hook_ms + (s->is_planned ? 2ull * c->kill_ms : 0)) * RF_MS_NS;
 	s->awaits_clients = true;
+	s->thaw_ns = now_ns + THAW_INTERVAL_NS;
 	rf_stop_set_step(s, RF_EPOCH_STEP_PROGRAMS);
 	d->stops->ops->stop_clients(d, s->volume, s->clients_ns);
 	if (!s->runs_hooks)
@@ -192,6 +195,10 @@ uint64_t rf_sequence_advance(struct rf_volume_stop *s, uint64_t now_ns)
 	if (s->step == RF_EPOCH_STEP_PREPARE &&
 	    (s->done & RF_GUARD_PREPARE_STOP || now_ns >= get_prepare_limit_ns(s)))
 		stop_programs(s, now_ns);
+	if (s->step == RF_EPOCH_STEP_PROGRAMS && now_ns >= s->thaw_ns) {
+		s->thaw_ns = now_ns + THAW_INTERVAL_NS;
+		rf_epoch_guard_notify(s, RF_GUARD_THAW);
+	}
 	abandon_late_programs(s, now_ns);
 	if (s->step == RF_EPOCH_STEP_PROGRAMS && has_group_finished_step(s))
 		rf_stop_set_step(s, RF_EPOCH_STEP_WRITEBACK);

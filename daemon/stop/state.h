@@ -46,13 +46,15 @@ struct rf_volume_stop {
 	struct rf_guard_link link;
 	uint32_t done; /* The RF_GUARD_* steps that the connected guard has completed. */
 	bool needs_fresh_guard, has_logged_guard;
-	bool is_probe_unread;          /* The guard has sent no packet since the last probe. */
+	uint64_t probed_ns; /* The time of a probe since which the guard has sent nothing, or 0.
+			     */
 	uint64_t connect_ns, check_ns; /* The earliest next connection, and the next check. */
 
 	/* sequence.c */
 	bool is_planned, runs_hooks, is_hurried, awaits_clients, awaits_hook;
 	/* The times at which the clients are killed, and at which the hook is left behind. */
 	uint64_t clients_ns, hook_ns;
+	uint64_t thaw_ns;                /* The time of the next thaw. */
 	char awaited[RF_CTL_TEXT_BYTES]; /* What the guard waits for, or "". */
 
 	/* cleanup.c */
@@ -127,7 +129,7 @@ bool rf_epoch_guard_watches(const struct rf_volume_stop *s);
 bool rf_epoch_guard_connect(struct rf_volume_stop *s);
 /* Requests steps, unless the guard has work. The caller repeats this until `done` has them. */
 void rf_epoch_guard_request(struct rf_volume_stop *s, uint32_t steps);
-/* Sends RF_GUARD_KILL or RF_GUARD_PROBE. */
+/* Sends RF_GUARD_KILL, RF_GUARD_PROBE or RF_GUARD_THAW. */
 void rf_epoch_guard_notify(struct rf_volume_stop *s, uint32_t step);
 /*
  * Returns true with the guard's next packet. For a result, `work` receives the steps that it

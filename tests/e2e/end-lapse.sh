@@ -42,3 +42,10 @@ ending_expect_orderly "$epoch"
 lab_path_resume 1
 expect "the kill is logged" lab_has_logged 1 "unclean-stop .*epoch=$epoch .*lease was about to end"
 expect "no writeback has failed" eval '! lab_has_logged 1 writeback-failed'
+
+say "The guard hangs before the quorum disk fails."
+lead
+forker=$(pgrep -x -P "${LAB_DAEMON[1]}" ringfence-fork)
+lab_suspend_process "$(pgrep -x -P "$forker" ringfence-cache)"
+lab_path_fail 1 write
+ending_expect_orderly "$epoch"

@@ -63,6 +63,16 @@ expect_exit 0 eval "(ending_enter 1 fsfreeze --freeze $LAB/mnt)"
 expect_exit 0 tool 1 resign "$LAB_VOLUME"
 ending_expect_orderly "$epoch"
 
+say "A freeze begins while a program stops."
+lead
+(ending_enter 1 "$LAB_BIN/ringfence" --socket "$(lab_socket 1)" run "$LAB_VOLUME" -- sh -c "
+	trap 'fsfreeze --freeze $LAB/mnt; echo after-freeze >>$LAB/mnt/file; exit' TERM
+	touch $LAB/freezes; while :; do sleep 0.1; done") &
+LAB_PIDS+=($!)
+must 30 "the program runs" test -e "$LAB/freezes"
+expect_exit 0 tool 1 resign "$LAB_VOLUME"
+expect "its last line is on the medium" grep -qa after-freeze "$LAB/at-demote"
+
 say "A worker survives both processes of \`ringfence run\`."
 lead
 (ending_enter 1 "$LAB_BIN/ringfence" --socket "$(lab_socket 1)" run "$LAB_VOLUME" -- \
@@ -79,3 +89,14 @@ expect "the worker has survived" kill -0 "$worker"
 expect_exit 0 tool 1 resign "$LAB_VOLUME"
 must 10 "the worker is killed" lab_has_exited "$worker"
 lead
+
+say "The record of a stop does not apply to a new area."
+lab_stop_node 1
+for round in first second; do
+	expect_exit 0 rf wipe --yes --force "$LAB_AREA"
+	lab_format "$LAB_AREA" --quorum survivors --reserve whole --lease 10s --in-flight 10s --heartbeat 100ms --suspect 250ms
+	lab_node 1
+	lead
+	expect "the $round area has no result of a stop" eval "readlink '$(lab_socket 1).guards/$LAB_VOLUME.epoch' | grep -q ' 0:'"
+	lab_stop_node 1
+done
