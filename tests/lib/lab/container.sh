@@ -87,6 +87,14 @@ machine_mask_units() {
 	echo "machine$MACHINE_N" >"$MACHINE/etc/hostname"
 }
 
+# Remove all services that ringfence does not need. systemd then starts and reloads several times faster.
+machine_remove_system_units() {
+	rm -f "$MACHINE"/lib/systemd/system/*.timer
+	find "$MACHINE/lib/systemd/system-generators" ! -type d ! -name ringfence-generator -delete
+	find "$MACHINE/lib/systemd/system" -maxdepth 1 -name '*.service' ! -name 'ringfence*' ! -name 'dbus*' \
+		! -name 'systemd-journal*' ! -name 'systemd-tmpfiles*' ! -name 'dropbear*' -delete
+}
+
 # ---- booting ----
 
 # Process 1 runs this script in the new namespaces.

@@ -166,6 +166,12 @@ static int send_dm_ioctl(unsigned long request, struct dm_ioctl *io)
 	return 0;
 }
 
+/* Return true for a request that the library of loop_map.c serves, which is loaded next. */
+static bool names_linear_map(const struct dm_ioctl *io)
+{
+	return getenv("RF_MAP_DEVICE") && (*io->name || *io->uuid);
+}
+
 EXPORTED int ioctl(int fd, unsigned long request, ...)
 {
 	char file[PATH_MAX];
@@ -175,7 +181,7 @@ EXPORTED int ioctl(int fd, unsigned long request, ...)
 	va_start(ap, request);
 	argument = va_arg(ap, void *);
 	va_end(ap);
-	if (_IOC_TYPE(request) == DM_IOCTL && has_multipath())
+	if (_IOC_TYPE(request) == DM_IOCTL && has_multipath() && !names_linear_map(argument))
 		return send_dm_ioctl(request, argument);
 	if (request == SG_IO && find_disk_file(file, fd))
 		return send_sg_io(file, argument);

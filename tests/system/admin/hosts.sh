@@ -81,11 +81,7 @@ make_host() {
 	done
 	[ "$1" != b ] || shell=/bin/tcsh
 	install_ssh $shell
-	# The commands often reload systemd, which is several times faster without these files.
-	rm -f "$MACHINE"/lib/systemd/system/*.timer
-	find "$MACHINE/lib/systemd/system-generators" ! -type d ! -name ringfence-generator -delete
-	find "$MACHINE/lib/systemd/system" -maxdepth 1 -name '*.service' ! -name 'ringfence*' ! -name 'dbus*' \
-		! -name 'systemd-journal*' ! -name 'systemd-tmpfiles*' ! -name 'dropbear*' -delete
+	machine_remove_system_units
 	replace_maps
 	install_app "$1"
 	machine_boot "$LAB_TAG-n$n" "$1"

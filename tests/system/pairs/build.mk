@@ -8,7 +8,7 @@
 #   make check-pool-pairs QUICK=1          Run each event in only one pair, or in about PAIRS_EACH pairs.
 #
 #   make check-volume-pairs                Run all pairs with the library as the user of the volume.
-#   make check-volume-pairs USER_KIND='run hooks' DRAW=200   Run this many pairs with each user.
+#   make check-volume-pairs USER_KIND='run hooks service' DRAW=200   Run this many pairs with each user.
 #   make check-volume-pairs PAIRS='hooks:fs-frozen+* move+run-kill'
 #   make check-volume-pairs QUICK=1        Run a few pairs, and PAIRS_DRAW more with each user.
 #
@@ -30,11 +30,12 @@ pairs_run = PYTHONDONTWRITEBYTECODE=1 tests/system/pairs/run --seed $(SEED) $(TR
 check-pool-pairs: $(pairs_programs)
 	@$(pairs_run) $(if $(rf_quick),--sample $(or $(PAIRS_EACH),1)) $(TRIPLES:%=--triples %) $(PAIRS:%='%')
 
-pairs_users = $(or $(USER_KIND),$(if $(rf_quick)$(PAIRS)$(DRAW),library run hooks,library))
-pairs_quick = library:move+power-loss run:drain+net-loss-one hooks:daemon-restart+move
+pairs_users = $(or $(USER_KIND),$(if $(rf_quick)$(PAIRS)$(DRAW),library run hooks service,library))
+pairs_quick = library:quorum-full+writer-hang run:move+stray-writer hooks:lun-full+move \
+	hooks:lun-loss-one+writer-hang hooks:daemon-restart+disk-stall-one service:quorum-full+reload
 pairs_draw = $(or $(DRAW),$(if $(rf_quick),$(PAIRS_DRAW)))
 
 .PHONY: check-volume-pairs
-check-volume-pairs: $(pairs_programs)
+check-volume-pairs: $(pairs_programs) $(B)/lib/rf-loop-map.so $(if $(TREE),,all)
 	@$(pairs_run) $(pairs_users:%=--user %) $(pairs_draw:%=--draw %) $(TRIPLES:%=--triples %) \
 		$(patsubst %,'%',$(or $(PAIRS),$(if $(rf_quick),$(filter $(addsuffix :%,$(pairs_users)),$(pairs_quick)))))

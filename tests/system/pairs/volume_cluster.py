@@ -47,6 +47,7 @@ class VolumeHost(Host):
 
     cluster: "VolumeCluster"
     has_filesystem = False
+    can_remove_lun = True
     own_events: tuple[str, ...] = ()  # The events with these first words apply only to some kinds of user.
 
     def __init__(self, cluster: "VolumeCluster", node: int) -> None:

@@ -32,6 +32,8 @@ class StopEvent(VolumeEvent):
 
 class VolumeOperation(VolumeEvent, Operation):
     async def finish(self) -> None:
+        if "operation" in self.cluster.violations:  # A command that has hung would hang again.
+            raise Failure("operation", self.cluster.violations["operation"])
         if not self.is_done:
             await asyncio.sleep(1)
             self.is_done = await self.attempt()
@@ -146,7 +148,7 @@ class DeviceChange(DeviceOperation):
         return await self.administer(self.bystander, "change", "--yes", self.option, f"/run/{ADDED_LUN}")
 
     async def prepare(self) -> None:
-        if self.rng.random() < 0.5:
+        if self.rng.random() < 0.5 and self.victim.can_remove_lun:
             if not await self.attempt() or await self.cluster.await_protection(PROGRESS_TIMEOUT):
                 raise Failure("operation", f"{self.name} fails without a fault: {self.error}")
             self.option, self.cluster.luns[ADDED_LUN].may_release = "--device-remove", True

@@ -12,9 +12,11 @@ from volume_cluster import VolumeCluster, VolumeHost
 from volume_commands import Move
 from volume_events import EVENTS, OVERLAP
 from volume_oracles import VolumeOracles, kill_leader
+from volume_service import ServiceHost
 from volume_users import HookHost, LibraryHost, MountedRunHost, RunHost
 
-USERS: dict[str, type[VolumeHost]] = {"library": LibraryHost, "run": RunHost, "hooks": HookHost}
+USERS: dict[str, type[VolumeHost]] = {"library": LibraryHost, "run": RunHost, "hooks": HookHost,
+                                      "service": ServiceHost}
 
 
 async def run_events(names: list[str], cluster: VolumeCluster, rng: random.Random) -> None:
