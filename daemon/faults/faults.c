@@ -287,12 +287,12 @@ static void describe_unsafe_fence(struct rf_fault_report *r, const struct volume
 
 static bool has_leftover(const struct volume_state *m)
 {
-	return *m->leftover;
+	return *m->leftover || m->area_state->lock_leftover;
 }
 
 static void describe_leftover(struct rf_fault_report *r, const struct volume_state *m)
 {
-	snprintf(r->text, sizeof(r->text), "%s", m->leftover);
+	snprintf(r->text, sizeof(r->text), "%s", *m->leftover ? m->leftover : m->area_state->lock_leftover ?: "");
 }
 
 static bool has_unaccepted_key_loss(const struct volume_state *m)

@@ -19,6 +19,7 @@
 #include "daemon/lib/sys/helper.h"
 #include "daemon/lib/sys/job_record.h"
 #include "daemon/service/stop/units.h"
+#include "job_users.h"
 #include "ringfence/control.h"
 
 #define RF_GUARD_NAME "ringfence-cache"
@@ -46,10 +47,13 @@ struct rf_guard_identity {
 /* A request selects steps, which run in this order until one fails. */
 #define RF_GUARD_START_JOB 0x1u /* Create the control group, and send its descriptor. */
 #define RF_GUARD_CHECK_JOB 0x2u /* Fail with EBUSY while the group has a process. */
-#define RF_GUARD_SETTLE 0x4u    /* Wait for the session's writes. */
-#define RF_GUARD_WATCH 0x8u     /* Begin to collect write errors. */
-#define RF_GUARD_DROP 0x10u     /* Drop the page cache. */
-#define RF_GUARD_EXIT 0x20u     /* The session has ended. No reply follows. */
+/* Fail with RF_CTL_IS_LEFT, RF_CTL_MAY_BE_LEFT or the next error, unless no user is left. */
+#define RF_GUARD_FIND_USERS 0x40u
+#define RF_GUARD_NEEDS_HOLDERS ENODATA /* Repeat the request with RF_GUARD_HAS_HOLDERS. */
+#define RF_GUARD_SETTLE 0x4u           /* Wait for the session's writes. */
+#define RF_GUARD_WATCH 0x8u            /* Begin to collect write errors. */
+#define RF_GUARD_DROP 0x10u            /* Drop the page cache. */
+#define RF_GUARD_EXIT 0x20u            /* The session has ended. No reply follows. */
 /* These flags describe the session. */
 #define RF_GUARD_BUFFERED 0x100u
 #define RF_GUARD_UNSUPERVISED 0x200u /* Its program has exited without confirming the stop. */
@@ -58,6 +62,9 @@ struct rf_guard_identity {
 #define RF_GUARD_FIRST_LOCK 0x1000u  /* The session has not written yet. */
 /* The last write error has reached its addressee. Until then, the guard repeats it. */
 #define RF_GUARD_ERROR_SEEN 0x2000u
+#define RF_GUARD_SKIPS_LVS 0x4000u   /* See struct rf_job_search. */
+#define RF_GUARD_HAS_HOLDERS 0x8000u /* The packet ends after the last holder. */
+#define RF_GUARD_HOLDERS_MAX 2368u
 
 /* Marks a struct rf_guard_epoch_request. Its steps run in this order, with WATCH as the third.
  */
@@ -110,6 +117,8 @@ struct rf_guard_request {
 	uint32_t inflight_ms; /* See struct rf_lun_release. */
 	uint32_t devices;
 	char device[RF_DEVICES_MAX][RF_GUARD_PATH_BYTES];
+	uint32_t holders;
+	struct rf_other_holder holder[RF_GUARD_HOLDERS_MAX];
 };
 
 enum rf_guard_packet : uint32_t {
@@ -208,14 +217,18 @@ struct rf_guard_luns {
 	off_t logged_errors; /* The size of that file at the last check; -1 = not watched yet.
 			      */
 	struct rf_write_watch watch;
-	struct rf_stack_scan scan; /* Is valid during one request. */
+	struct rf_stack_scan scan;
+	bool has_scan; /* `scan` is complete, and belongs to the last grant. */
+	struct rf_job_users users;
 	bool has_marks;
 	uint64_t stall_mark[RF_DEVICES_MAX]; /* See rf_lun_get_stall_mark(). */
 	char write_error[RF_CTL_TEXT_BYTES]; /* Awaits RF_GUARD_ERROR_SEEN; "" = none. */
 };
 
-/* Perform the steps that concern the LUNs. Returns false with a message in `text`. */
-bool rf_guard_luns_serve(struct rf_guard_luns *luns, const struct rf_guard_request *request,
-			 char text[RF_CTL_TEXT_BYTES]);
+/* Perform the steps that concern the LUNs, and store any error in `reply`. */
+void rf_guard_luns_serve(struct rf_guard_luns *luns, const struct rf_guard_request *request,
+			 struct rf_guard_reply *reply);
+/* Return true if the request has a LUN with this path. */
+bool rf_guard_request_lists(const struct rf_guard_request *request, const char *path);
 
 #endif

@@ -8,6 +8,7 @@
  */
 #include <errno.h>
 #include <poll.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -17,6 +18,8 @@
 #include "daemon/lib/cache/page_cache.h"
 #include "guard.h"
 #include "ringfence/error.h"
+
+#define REMOVED_LUN_WAIT_S 2
 
 static bool report_lun_error(char text[RF_CTL_TEXT_BYTES], const char *path, int rc)
 {
@@ -94,8 +97,54 @@ static bool serve_all_luns(struct rf_guard_luns *g, const struct rf_guard_reques
 	return is_done;
 }
 
-/* The device has left the pool, or its name has moved to another one. It can still have dirty
- * pages. */
+bool rf_guard_request_lists(const struct rf_guard_request *q, const char *path)
+{
+	for (uint32_t i = 0; i < q->devices; i++)
+		if (!strcmp(q->device[i], path))
+			return true;
+	return false;
+}
+
+/* Writes back and closes a device. Returns 0 or -errno. */
+static void *settle_removed_device(void *descriptor)
+{
+	const int fd = (int)(intptr_t)descriptor;
+	char path[32];
+	int rc;
+
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	rc = rf_lun_settle(NULL, path, (struct rf_lun_release){.is_buffered = true})
+		     ?: rf_page_cache_take_error(fd);
+	close(fd);
+	return (void *)(intptr_t)rc;
+}
+
+/*
+ * No lock protects a LUN that has left the pool, and it may have been removed because it hangs.
+ * Its writeback therefore runs in a thread that can be left behind. That thread also makes the
+ * last close, which can block too.
+ */
+static void release_removed_device(struct rf_guard_luns *g, struct rf_watched_device *w)
+{
+	void *rc = (void *)(intptr_t)-ETIMEDOUT;
+	char path[sizeof(w->path)];
+	struct timespec until;
+	pthread_t thread;
+	const int fd = w->fd;
+	int error;
+
+	strcpy(path, w->path);
+	w->fd = -1;
+	rf_watch_remove(&g->watch, w);
+	error = pthread_create(&thread, NULL, settle_removed_device, (void *)(intptr_t)fd);
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_sec += REMOVED_LUN_WAIT_S;
+	if (!error && pthread_clockjoin_np(thread, &rc, CLOCK_MONOTONIC, &until))
+		pthread_detach(thread);
+	report_lun_error(g->write_error, path, error ? -error : (int)(intptr_t)rc);
+}
+
+/* The name of the device has moved to another one. It can still have dirty pages. */
 static void end_watch(struct rf_guard_luns *g, const struct rf_guard_request *q,
 		      struct rf_watched_device *w)
 {
@@ -111,15 +160,23 @@ static void end_watch(struct rf_guard_luns *g, const struct rf_guard_request *q,
 static bool update_watches(struct rf_guard_luns *g, const struct rf_guard_request *q,
 			   char text[RF_CTL_TEXT_BYTES])
 {
+	bool has_moved_name = false;
+
 	if (g->logged_errors < 0)
 		g->logged_errors = lseek(g->error_log, 0, SEEK_END);
 	g->watch.includes_partitions = g->watch.keeps_older_errors = true;
 	rf_watch_expire(&g->watch);
 	if (!serve_all_luns(g, q, RF_GUARD_WATCH, text))
 		return false;
+	/* A name has moved, or a LUN was removed. The path of a partition does not show which.
+	 */
+	rf_each_watched_device (&g->watch, w)
+		has_moved_name |= w->is_expired && rf_guard_request_lists(q, w->path);
 	for (size_t i = g->watch.devices; i-- > 0;)
-		if (g->watch.device[i].is_expired)
+		if (g->watch.device[i].is_expired && has_moved_name)
 			end_watch(g, q, &g->watch.device[i]);
+		else if (g->watch.device[i].is_expired)
+			release_removed_device(g, &g->watch.device[i]);
 	return true;
 }
 
@@ -162,14 +219,60 @@ static bool perform_lun_steps(struct rf_guard_luns *g, const struct rf_guard_req
 	return true;
 }
 
-bool rf_guard_luns_serve(struct rf_guard_luns *g, const struct rf_guard_request *q,
-			 char text[RF_CTL_TEXT_BYTES])
+/* Returns the error of the reply, or 0. */
+static uint32_t search_job_users(struct rf_guard_luns *g, const struct rf_guard_request *q,
+				 char text[RF_CTL_TEXT_BYTES])
 {
-	const bool walks = q->flags & (RF_GUARD_SETTLE | RF_GUARD_DROP);
-	const bool is_done = report_lun_error(text, "The loop devices",
-					      walks ? rf_stack_scan_devices(&g->scan) : 0) &&
-			     perform_lun_steps(g, q, text);
+	static const uint32_t errors[] = {[RF_LEFTOVER_NEEDS_HOLDERS] = RF_GUARD_NEEDS_HOLDERS,
+					  [RF_LEFTOVER_DOUBTFUL] = RF_CTL_MAY_BE_LEFT,
+					  [RF_LEFTOVER_FOUND] = RF_CTL_IS_LEFT};
+	static char devices[sizeof(q->device)];
+	struct rf_job_search search = {.devices = devices,
+				       .loops = &g->scan.loops,
+				       .caller = (pid_t)q->pid,
+				       .skips_lvs = q->flags & RF_GUARD_SKIPS_LVS,
+				       .is_unsupervised = q->flags & RF_GUARD_UNSUPERVISED,
+				       .knows_holders = q->flags & RF_GUARD_HAS_HOLDERS};
+	char *end = devices;
 
+	for (uint32_t i = 0; i < q->devices; i++)
+		end = stpcpy(end, q->device[i]) + 1;
+	search.devices_bytes = (size_t)(end - devices);
+	if (search.knows_holders)
+		search.holders = (struct rf_other_holders){q->holder, q->holders};
+	if (q->flags & RF_GUARD_START_JOB)
+		rf_job_users_begin(&g->users, &search);
+	return q->flags & RF_GUARD_FIND_USERS
+		       ? errors[rf_job_users_check(&g->users, &search, text)]
+		       : 0;
+}
+
+/*
+ * The start of a job directly follows its grant, so it reuses the scan of the grant. A loop
+ * device that has appeared in between then only counts as new.
+ */
+static int update_scan(struct rf_guard_luns *g, const struct rf_guard_request *q)
+{
+	const uint32_t walks =
+		RF_GUARD_START_JOB | RF_GUARD_FIND_USERS | RF_GUARD_SETTLE | RF_GUARD_DROP;
+	int rc;
+
+	if (g->has_scan && q->flags & RF_GUARD_START_JOB)
+		return 0;
 	rf_stack_scan_free(&g->scan);
-	return is_done;
+	rc = q->devices && q->flags & walks ? rf_stack_scan_devices(&g->scan) : 0;
+	g->has_scan = !rc && q->flags & RF_GUARD_DROP;
+	return rc;
+}
+
+/* The search comes first, so that the writeback covers the last writes of a leftover. */
+void rf_guard_luns_serve(struct rf_guard_luns *g, const struct rf_guard_request *q,
+			 struct rf_guard_reply *r)
+{
+	if (!report_lun_error(r->text, "The loop devices", update_scan(g, q)))
+		r->error = EREMOTEIO;
+	else if (q->flags & (RF_GUARD_START_JOB | RF_GUARD_FIND_USERS))
+		r->error = search_job_users(g, q, r->text);
+	if (!r->error && !perform_lun_steps(g, q, r->text))
+		r->error = EREMOTEIO;
 }

@@ -121,8 +121,8 @@ static void *run_blocking_steps(void *guard)
 			continue;
 		if (g->id.is_epoch)
 			rf_guard_epoch_serve(&g->epoch, &g->work->epoch, &r);
-		else if (!rf_guard_luns_serve(&g->luns, &g->work->session, r.text))
-			r.error = EREMOTEIO;
+		else
+			rf_guard_luns_serve(&g->luns, &g->work->session, &r);
 		(void)!write(g->reports[1], &r, sizeof(r));
 	}
 	return NULL;
@@ -202,6 +202,10 @@ static bool is_request_complete(const struct guard *g, const struct guard_reques
 	if (g->id.is_epoch)
 		return (size_t)bytes == rf_guard_epoch_request_bytes(&q->epoch) &&
 		       ((size_t)bytes == head || !q->epoch.paths[(size_t)bytes - head - 1]);
+	if (q->flags & RF_GUARD_HAS_HOLDERS &&
+	    (size_t)bytes != offsetof(struct rf_guard_request, holder) +
+				     q->session.holders * sizeof(*q->session.holder))
+		return false;
 	return q->session.devices <= RF_DEVICES_MAX &&
 	       (size_t)bytes >= head + q->session.devices * sizeof(*q->session.device);
 }
@@ -245,6 +249,10 @@ static void begin_next_request(struct guard *g)
 	g->has_next = false;
 	g->is_busy = true;
 	g->is_awaited = g->daemon >= 0;
+	/* A guard that exits by itself keeps this record, because its session may be restored.
+	 */
+	if (g->work->flags & RF_GUARD_EXIT && !g->id.is_epoch)
+		rf_job_users_end(&g->luns.users);
 	if (g->work->flags & RF_GUARD_EXIT)
 		exit_guard(g);
 	if (!g->id.is_epoch)
@@ -369,6 +377,7 @@ static bool open_session_files(struct guard *g)
 	if (g->luns.error_log < 0)
 		return false;
 	g->luns.logged_errors = -1;
+	rf_job_users_init(&g->luns.users, g->job.directory, g->id.session);
 	snprintf(path, sizeof(path), "%s" RF_CTL_SESSIONS_SUFFIX, g->id.socket);
 	g->sessions = g->id.has_byte ? open(path, O_RDONLY | O_CLOEXEC) : -1;
 	return g->sessions >= 0 || !g->id.has_byte;
@@ -428,6 +437,37 @@ static void set_up_guard(struct guard *g, struct rf_guard_reply *r)
 	g->epoch.reports = g->reports[1];
 }
 
+/* Returns true if the running request has a LUN that has left the pool since. */
+static bool is_work_outdated(const struct guard *g)
+{
+	for (uint32_t i = 0; !g->id.is_epoch && g->has_next && i < g->work->session.devices;
+	     i++)
+		if (!rf_guard_request_lists(&g->next->session, g->work->session.device[i]))
+			return true;
+	return false;
+}
+
+/*
+ * Makes way for a new guard. The thread that waits for the hung LUN cannot be interrupted, and
+ * would keep the sockets open after the exit.
+ */
+[[noreturn]] static void abandon_session(struct guard *g)
+{
+	unlink(g->address.sun_path);
+	close(g->listen);
+	close(g->daemon);
+	_exit(0);
+}
+
+static void on_guard_idle(struct guard *g)
+{
+	if (g->daemon < 0)
+		return;
+	if (is_work_outdated(g))
+		abandon_session(g);
+	send_greeting(g);
+}
+
 static void serve_guard_events(struct guard *g)
 {
 	struct pollfd fds[] = {{.fd = g->reports[0], .events = POLLIN},
@@ -437,9 +477,8 @@ static void serve_guard_events(struct guard *g)
 	if (!poll(fds, 3,
 		  g->daemon < 0 ? ALONE_POLL_MS
 		  : g->is_busy  ? RF_GUARD_HEARTBEAT_S * 1000
-				: -1) &&
-	    g->daemon >= 0)
-		send_greeting(g);
+				: -1))
+		on_guard_idle(g);
 	if (fds[0].revents)
 		forward_report(g);
 	else if (fds[1].revents)

@@ -133,6 +133,12 @@ static void on_guard_reply(struct rf_locks *l, struct rf_guard *g,
 		log_guard_failure(l, g, r->text);
 	if (g->link.work & RF_GUARD_CHECK_JOB)
 		g->job_pid = r->pid;
+	if (rf_leftovers_on_reply(l, g, r)) {
+		set_guard_busy(l, g, false);
+		g->link.work = g->client = 0;
+		rf_locks_wake(l);
+		return;
+	}
 	if (g->client && g->is_job_request) {
 		g->is_error_seen = r->error == EREMOTEIO;
 		finish_job_request(l, g->client - 1, (int)r->error, fd, r->text);
@@ -239,8 +245,7 @@ static int send_guard_request(const struct rf_locks *l, const struct rf_guard *g
 	q.devices = v->devices;
 	for (uint32_t i = 0; i < v->devices; i++)
 		strcpy(q.device[i], rf_config_device(&l->area->daemon->config, v, i));
-	return rf_packet_send(g->link.fd, &q,
-			      offsetof(typeof(q), device) + q.devices * sizeof(*q.device), &fd,
+	return rf_packet_send(g->link.fd, &q, rf_leftovers_complete_request(l, g, &q), &fd,
 			      fd >= 0);
 }
 
@@ -335,6 +340,14 @@ static struct rf_guard *find_guard(struct rf_locks *l, uint64_t session)
 	return s ? &l->guards.guard[s - l->arbiter.owners->session] : NULL;
 }
 
+/* After the end of the lease, the users of the LUNs keep the host from rejoining instead. */
+static uint32_t get_search_work(const struct rf_locks *l)
+{
+	return RF_RULE(LOCK_LEFTOVER, get_pool_config(l)->devices && rf_locks_get_epoch(l))
+		       ? RF_GUARD_FIND_USERS
+		       : 0;
+}
+
 bool rf_guards_sync(void *locks, uint32_t client, unsigned sync)
 {
 	struct rf_locks *l = locks;
@@ -347,14 +360,14 @@ bool rf_guards_sync(void *locks, uint32_t client, unsigned sync)
 		return !s;
 	/* An unlock also waits until the control group is empty (rule LOCK_JOB). */
 	if (sync & RF_SYNC_SETTLE && s->flags & RF_SESSION_JOB)
-		work |= RF_GUARD_CHECK_JOB;
+		work |= RF_GUARD_CHECK_JOB | get_search_work(l);
 	if (sync & RF_SYNC_SETTLE && (s->flags || w->flags & RF_CTL_AWAIT_WRITES) &&
 	    get_pool_config(l)->devices)
 		work |= RF_GUARD_SETTLE;
 	if (sync & RF_SYNC_PREPARE && get_pool_config(l)->devices)
 		work |= RF_GUARD_WATCH | RF_GUARD_DROP;
 	if (!RF_RULE(LOCK_WRITEBACK, true))
-		work &= RF_GUARD_CHECK_JOB;
+		work &= RF_GUARD_CHECK_JOB | RF_GUARD_FIND_USERS;
 	if (work & RF_GUARD_DROP && !s->flags &&
 	    !rf_owners_has_locks(l->arbiter.owners, (uint32_t)(g - l->guards.guard), true))
 		work |= RF_GUARD_FIRST_LOCK;
@@ -424,6 +437,9 @@ bool rf_guards_may_close(struct rf_locks *l, uint32_t slot)
 	if (RF_RULE(LOCK_JOB, flags & RF_SESSION_JOB) &&
 	    !(g->closing_done & RF_GUARD_CHECK_JOB))
 		work = RF_GUARD_CHECK_JOB | get_job_flags(l, slot);
+	else if (flags & RF_SESSION_JOB && !(g->closing_done & RF_GUARD_FIND_USERS) &&
+		 get_search_work(l) && rf_owners_has_locks(t, slot, true))
+		work = RF_GUARD_FIND_USERS | get_job_flags(l, slot);
 	/* When the lease ends, the fencer waits for the writes. An orphan stays held. */
 	else if (!(g->closing_done & RF_GUARD_SETTLE) && get_pool_config(l)->devices &&
 		 rf_locks_get_epoch(l) &&
@@ -443,6 +459,7 @@ void rf_guards_close(struct rf_locks *l, uint32_t slot)
 	const bool has_job = s->flags & RF_SESSION_JOB;
 
 	s->flags = 0;
+	rf_leftovers_clear(l, g);
 	if (g->link.fd >= 0 || (has_job && !connect_guard(l, g)))
 		send_guard_request(l, g, RF_GUARD_EXIT, false, -1);
 	disconnect_guard(l, g);

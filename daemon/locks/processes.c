@@ -23,12 +23,12 @@ static bool describe_holder(const struct rf_locks *l, uint32_t index, struct rf_
 		*state = RF_CTL_STATE_ORPHAN;
 	else if (g->is_closing && s->flags & RF_SESSION_JOB && !g->closing_done)
 		*state = RF_CTL_STATE_UNSUPERVISED;
-	else if (g->is_closing || g->link.work & RF_GUARD_SETTLE)
+	else if (!g->needs_holders && (g->is_closing || g->link.work & RF_GUARD_SETTLE))
 		*state = RF_CTL_STATE_WRITES_BACK;
 	else
 		*state = RF_CTL_STATE_HOLDS;
 	/* The program has exited, so only its guard is left. */
-	if (*state == RF_CTL_STATE_WRITES_BACK && g->is_closing)
+	if (*state != RF_CTL_STATE_UNSUPERVISED && g && g->is_closing)
 		row->pid = g->link.pid;
 	return true;
 }

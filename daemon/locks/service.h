@@ -21,6 +21,10 @@ struct rf_guards {
 		uint32_t closing_done; /* The steps of that work that have succeeded. */
 		bool is_error_seen, has_logged, was_replaced;
 		bool is_job_request; /* The client has sent JOB instead of LOCK. */
+		bool needs_holders; /* The job has ended, and the guard has found a new user. */
+		uint64_t
+			leftover_ns; /* The time at which that user was first left; 0 = none. */
+		char *leftover;      /* The allocated text of its fault, or NULL. */
 		uint64_t busy_ns;    /* The first attempt of unfinished work; 0 = none. */
 		uint64_t retry_ns;   /* The earliest time of the next request. */
 	} guard[RF_CONTROL_SLOTS];
@@ -112,6 +116,17 @@ void rf_guards_drop_client(struct rf_locks *l, uint32_t client);
  */
 bool rf_guards_may_close(struct rf_locks *l, uint32_t slot);
 void rf_guards_close(struct rf_locks *l, uint32_t slot);
+
+/* ---- leftovers.c ---- */
+
+/* Add the facts that the search for users needs. Returns the length of the packet. */
+size_t rf_leftovers_complete_request(const struct rf_locks *l, const struct rf_guard *g,
+				     struct rf_guard_request *request);
+/* Act on the result of that search. Returns true if it keeps the lock, and so ends the request.
+ */
+bool rf_leftovers_on_reply(struct rf_locks *l, struct rf_guard *g,
+			   const struct rf_guard_reply *reply);
+void rf_leftovers_clear(struct rf_locks *l, struct rf_guard *g);
 
 /* ---- processes.c ---- */
 

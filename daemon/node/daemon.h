@@ -74,6 +74,8 @@ struct area_state {
 	bool has_old_sessions;             /* A session of an earlier daemon may still exist. */
 	/* Start of the oldest work of a guard, for which locks wait; 0 = none. */
 	uint64_t writeback_since_ns;
+	const char
+		*lock_leftover; /* Describes what keeps a lock after its command, or is NULL. */
 	bool is_lock_table_full; /* A lock was refused, and none was released since. */
 	/* The measured disk latency is too high for the timings of the area. */
 	bool timings_too_short;

@@ -201,6 +201,12 @@ enum rf_ctl_verb {
 #define RF_CTL_JOB_RENAME 1u
 #define RF_CTL_JOB_WRITE_BACK 2u
 /*
+ * With these errors, the unlock of a job fails because the job has left a user on a LUN, or may
+ * have done so. The daemon releases the lock when the session is closed and the user is gone.
+ */
+#define RF_CTL_IS_LEFT ETXTBSY
+#define RF_CTL_MAY_BE_LEFT EUSERS
+/*
  * If a pool has `fence = reservation`, the path of the control socket with this suffix names a
  * file. A client holds a read lock (F_OFD_SETLK) on one byte of that file from before it opens
  * a session until it has stopped using the session's locks. A daemon that has lost the

@@ -211,6 +211,8 @@ E2E_TESTS := \
 	tests/e2e/lock-fork.sh \
 	tests/e2e/doctor-devices.sh \
 	tests/e2e/lock-guard.sh \
+	tests/e2e/lock-leftover.sh \
+	tests/e2e/lock-removed-lun.sh \
 	tests/e2e/lock-job.sh \
 	tests/e2e/lock-waiters.sh \
 	tests/e2e/lock-isolation.sh \

@@ -19,6 +19,7 @@ hierarchy=$(findmnt -nt cgroup2 -o TARGET | head -n 1)
 unit=$hierarchy$(sed -n 's/^0:://p' /proc/self/cgroup)/$LAB_TAG
 mkdir "$unit" || lab_skip "cannot create a control group"
 lab_on_exit find "$unit" -depth -type d -exec rmdir {} +
+lab_on_exit find "${unit%/*}" -maxdepth 1 -name ringfence-supervisors -exec rmdir {} ';'
 lock=("$LAB_BIN/ringfence" --socket "$(lab_socket 1)" lock)
 inside=(sh -c 'echo $$ >"$0/cgroup.procs" && exec "$@"' "$unit")
 

@@ -13,6 +13,7 @@
 	x(EVICT_AGAIN) \
 	x(LOCK_ISOLATION) \
 	x(LOCK_JOB) \
+	x(LOCK_LEFTOVER) \
 	x(LOCK_WRITEBACK) \
 	x(RESUME_SESSIONS)
 /* clang-format on */

@@ -285,8 +285,11 @@ static void search_task(struct process_search *s, int task)
 
 static void search_process(struct process_search *s, int process)
 {
+	const struct rf_user_search *q = s->nodes->search;
 	char path[32];
 
+	if (q->wants_process && !q->wants_process(process, q->ctx))
+		return;
 	s->process = process;
 	s->task = 0;
 	s->opened = 0;

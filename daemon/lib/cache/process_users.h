@@ -6,6 +6,7 @@
 #include "users.h"
 
 struct rf_searched_nodes {
+	const struct rf_user_search *search;
 	struct rf_searched_node {
 		mode_t type; /* S_IFBLK or S_IFCHR. */
 		dev_t number;

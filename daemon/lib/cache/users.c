@@ -133,9 +133,11 @@ static int search_device(const struct rf_stack_device *d, void *scan)
 static int search_stacks(struct user_scan *s)
 {
 	const struct rf_user_search *q = s->search;
-	const struct rf_stack_walk walk = {
-		.scan = &s->stacks, .visit = search_device, .ctx = s};
-	int first = rf_stack_scan_all(&s->stacks);
+	const struct rf_stack_walk walk = {.scan = &s->stacks,
+					   .is_excluded = q->is_excluded,
+					   .visit = search_device,
+					   .ctx = s};
+	int first = q->scan ? 0 : rf_stack_scan_all(&s->stacks);
 
 	rf_each_path (q->devices, q->devices_bytes, path) {
 		const int rc = rf_stack_visit(&walk, path)
@@ -207,7 +209,9 @@ static int search_hidden_users(struct user_scan *s)
 
 int rf_users_visit(const struct rf_user_search *search)
 {
-	struct user_scan s = {.search = search};
+	struct user_scan s = {.search = search,
+			      .stacks = search->scan ? *search->scan : (struct rf_stack_scan){},
+			      .nodes = {.search = search}};
 	int rc = search->devices_bytes ? search_stacks(&s) : 0;
 
 	if (s.nodes.count && !s.result)
@@ -218,7 +222,8 @@ int rf_users_visit(const struct rf_user_search *search)
 	if (!rc && search->kinds & RF_USER_HIDDEN)
 		rc = search_hidden_users(&s);
 	rf_searched_nodes_free(&s.nodes);
-	rf_stack_scan_free(&s.stacks);
+	if (!search->scan)
+		rf_stack_scan_free(&s.stacks);
 	return s.result ?: rc;
 }
 

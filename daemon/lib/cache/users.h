@@ -74,6 +74,11 @@ struct rf_user_search {
 	 * states the limits.
 	 */
 	bool includes_sockets;
+	/* The next three members are optional, and narrow the search. */
+	const struct rf_stack_scan *scan; /* Replaces rf_stack_scan_all(). */
+	bool (*is_excluded)(
+		const struct rf_stack_device *device); /* See struct rf_stack_walk. */
+	bool (*wants_process)(pid_t pid, void *ctx);
 	rf_user_visitor *visit;
 	void *ctx;
 };

@@ -8,7 +8,9 @@
 #include <paths.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -20,6 +22,7 @@
 /* A daemon that is being started creates its control socket within this time. */
 #define DAEMON_START_MS 3000
 #define DAEMON_POLL_MS 100
+#define SUPERVISOR_GROUP "/ringfence-supervisors"
 
 static uint32_t timeout_ms, isolation_ms, kill_after_ms = LAUNCHER_KILL_AFTER_MS,
 					  conflict_code = RF_EXIT_NO;
@@ -157,6 +160,17 @@ static const char *describe_lost_writes(const struct held_lock *h)
 	return text;
 }
 
+/* The exit status covers the writes of the command, although the lock stays held. */
+static const char *write_back_command(void *lock)
+{
+	struct held_lock *h = lock;
+
+	return !skips_flush && h->session->at_open->devices &&
+			       rfl_pool_write_back(h->session, &h->failure)
+		       ? describe_lost_writes(h)
+		       : NULL;
+}
+
 /*
  * Closing the session also releases the lock, but neither waits nor reports a failed writeback.
  * Only the daemon can confirm buffered writes, so the command then waits for it.
@@ -174,20 +188,14 @@ static const char *release_lock(void *lock, bool was_killed)
 		rc = ringfence_unlock(h->session, h->name, UNLOCK_TIMEOUT_MS, &h->failure);
 	while (needs_result && (rc == -ETIMEDOUT || rc == -ECONNREFUSED || rc == -EBUSY) &&
 	       ringfence_pool_check(h->session, &h->failure));
-	if (rc == -EREMOTEIO)
+	if (rc == -EREMOTEIO || rc == -RF_CTL_IS_LEFT)
 		return h->failure.text;
+	/* The mount of a concurrent job must not make this one fail. */
+	if (rc == -RF_CTL_MAY_BE_LEFT) {
+		note("%s", h->failure.text);
+		return write_back_command(h);
+	}
 	return rc && needs_result ? describe_lost_writes(h) : NULL;
-}
-
-/* The exit status covers the writes of the command, although its children keep the lock. */
-static const char *write_back_command(void *lock)
-{
-	struct held_lock *h = lock;
-
-	return !skips_flush && h->session->at_open->devices &&
-			       rfl_pool_write_back(h->session, &h->failure)
-		       ? describe_lost_writes(h)
-		       : NULL;
 }
 
 static void name_supervisor(void *lock)
@@ -214,6 +222,37 @@ static int create_job(struct held_lock *h, struct rf_tree *tree)
 				  : 0;
 }
 
+/*
+ * Only the supervisor can find a descendant that has left the job's control group, as `su -`
+ * does. It therefore runs beside the group of the caller, whose kill it must survive. Returns
+ * the directory of its group, or NULL if the caller's group has no writable parent.
+ */
+static const char *create_supervisor_group(void)
+{
+	static char path[PATH_MAX + sizeof(SUPERVISOR_GROUP)];
+	const int own = rf_cgroup_open(0);
+	struct stat group, parent;
+	char link[32], *end;
+	bool is_known;
+
+	if (own < 0)
+		return NULL;
+	snprintf(link, sizeof(link), "/proc/self/fd/%d", own);
+	is_known = !fstat(own, &group) && readlink(link, path, PATH_MAX - 1) > 0;
+	close(own);
+	/* A nested command has the caller of the outermost one. */
+	if ((end = strstr(path, "/ringfence-lock.")))
+		*end = 0;
+	end = strrchr(path, '/');
+	if (!is_known || !end)
+		return NULL;
+	*end = 0;
+	if (stat(path, &parent) || parent.st_dev != group.st_dev)
+		return NULL;
+	strcpy(end, SUPERVISOR_GROUP);
+	return !mkdir(path, 0755) || errno == EEXIST ? path : NULL;
+}
+
 static int run_with_lock(struct held_lock *h, char **argv)
 {
 	struct ringfence *lease = h->session->lease;
@@ -233,6 +272,7 @@ static int run_with_lock(struct held_lock *h, char **argv)
 
 	if (rc)
 		return rc;
+	launch.supervisor_cgroup = closes ? NULL : create_supervisor_group();
 	ringfence_pool_set_isolation_timeout(
 		h->session, has_isolation && !isolation_ms ? -1 : (int)isolation_ms);
 	if (!(lease->never_expires ? ringfence_check(lease) : rfl_check_now(lease)))

@@ -43,6 +43,9 @@ struct launch {
 	void *arg;
 	/* Holds the cgroup that the command must run in, or is NULL to try to create one. */
 	const struct rf_tree *tree;
+	/* Holds the directory of the cgroup for the supervisor, or is NULL for that of the
+	 * tool. */
+	const char *supervisor_cgroup;
 	/* launcher_run() sets the command's process group (see job_start()) and signal mask. */
 	pid_t group;
 	sigset_t signal_mask;
