@@ -17,7 +17,10 @@
 
 #include <stdint.h>
 
+#include "ringfence/control.h"
+
 struct daemon;
+struct rf_fence_map;
 struct rf_fence_reply;
 struct rf_fence_request;
 struct rf_fencer_ops;

@@ -99,12 +99,9 @@ static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 			rf_leadership_on_quiet(v, e->quiet.epoch);
 		break;
 	case RF_EV_STOP:
-		if (v)
-			rf_stop_on_event(c, v, e);
-		break;
 	case RF_EV_DEVICES_WORK:
 		if (v)
-			rf_stop_on_working_devices(c, v);
+			rf_stop_on_event(c, v, e);
 		break;
 	case RF_EV_ADMIN:
 		rf_admin_on_command(c, find_volume(c, e->admin.volume), e);
@@ -138,8 +135,7 @@ static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 	case RF_EV_CHANGE:
 		rf_migrate_on_event(c, e);
 		break;
-	/* This handles RF_EV_CAPABILITIES, the only event kind without a case label. */
-	default:
+	default: /* Only RF_EV_CAPABILITIES has no case label. */
 		if (v)
 			rf_declaration_on_report(c, v, e);
 		break;

@@ -62,7 +62,7 @@ static void note_lapse(const struct rf_core *c, struct volume *v)
 		v->stop.lapsing_deadline_ns = v->lease.deadline_ns;
 }
 
-void rf_stop_on_working_devices(const struct rf_core *c, struct volume *v)
+static void note_working_devices(const struct rf_core *c, struct volume *v)
 {
 	if (v->role != RF_ROLE_RECONCILING && v->role != RF_ROLE_ACTIVE)
 		return;
@@ -123,7 +123,9 @@ static void finish_stop(struct rf_core *c, struct volume *v)
 
 void rf_stop_on_event(struct rf_core *c, struct volume *v, const struct rf_event *e)
 {
-	if (!v->stop.cause || e->stop.epoch != v->leadership.epoch)
+	if (e->kind == RF_EV_DEVICES_WORK)
+		note_working_devices(c, v);
+	if (e->kind != RF_EV_STOP || !v->stop.cause || e->stop.epoch != v->leadership.epoch)
 		return;
 	v->stop.progress_ns = c->now;
 	if (e->stop.is_done)

@@ -25,7 +25,6 @@ struct stop {
  */
 void rf_stop_begin(struct rf_core *c, struct volume *v, enum rf_cause cause, uint32_t to);
 void rf_stop_on_event(struct rf_core *c, struct volume *v, const struct rf_event *e);
-void rf_stop_on_working_devices(const struct rf_core *c, struct volume *v);
 /* Return true if the data devices have just answered, although the quorum disks have not. */
 bool rf_stop_has_working_devices(const struct rf_core *c, const struct volume *v);
 /* Return true if a stop runs that the loss of the quorum disks does not interrupt. */

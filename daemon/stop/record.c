@@ -82,7 +82,8 @@ void rf_epoch_record_save(const struct rf_volume_stop *s)
 	snprintf(text, sizeof(text), "%" PRIu64 " %" PRIu32 " %x %" PRIu64 ":%s", r->epoch,
 		 r->cause,
 		 r->is_watched * WATCHED | r->is_demoted * DEMOTED | r->is_clean * CLEAN |
-			 r->has_failed * FAILED | r->is_stop_complete * COMPLETE | r->has_leftover * LEFTOVER,
+			 r->has_failed * FAILED | r->is_stop_complete * COMPLETE |
+			 r->has_leftover * LEFTOVER,
 		 r->stopped_epoch, r->outcome);
 	unlinkat(directory, next.text, 0);
 	rc = symlinkat(text, directory, next.text);

@@ -137,6 +137,8 @@ static void inject_flag(enum rf_fault fault)
 		volumes[1].role = RF_ROLE_ACTIVE;
 		is_lock_io_hung = true;
 	}
+	if (fault == RF_FAULT_LEFTOVER)
+		strcpy(volumes[1].leftover, "The end of epoch 5 waits for the mount /srv.");
 	if (fault == RF_FAULT_BROKEN_HOOK)
 		strcpy(volumes[1].takeover.warning.text, "Correct the mode.");
 	if (fault == RF_FAULT_ARRAY_LOSES_KEYS)
@@ -151,9 +153,6 @@ static void inject_fault(enum rf_fault fault)
 	switch (fault) {
 	case RF_FAULT_LEADERLESS:
 		volumes[1].leaderless_reason = RF_WAIT_PAUSED;
-		break;
-	case RF_FAULT_LEFTOVER:
-		strcpy(volumes[1].leftover, "The end of epoch 5 waits for the mount /srv.");
 		break;
 	case RF_FAULT_FENCE:
 		volumes[1].fence_status_overdue = true;
