@@ -69,6 +69,8 @@ struct rf_guard_identity {
 /* Marks a struct rf_guard_epoch_request. Its steps run in this order, with WATCH as the third.
  */
 #define RF_GUARD_EPOCH 0x80000000u
+#define RF_GUARD_SAVE \
+	0x8000u /* Write back while the programs run. The guard requests this itself. */
 #define RF_GUARD_END_EPOCH 0x10000u /* Close the devices, and let the units start again. */
 #define RF_GUARD_THAW 0x20000u
 #define RF_GUARD_PREPARE_STOP 0x40000u /* Hold the units and the filesystems. */

@@ -105,19 +105,25 @@ static struct rf_writeback describe_writeback(struct rf_guard_epoch *e,
 				     .ctx = e};
 }
 
-static void prepare_stop(struct rf_guard_epoch *e, const struct rf_guard_epoch_request *q)
+/* The watch keeps any failure for the last writeback. */
+static void write_back_early(struct rf_guard_epoch *e, const struct rf_guard_epoch_request *q)
 {
 	struct rf_writeback preliminary = describe_writeback(e, q);
 	const struct rf_volume_storage storage = describe_storage(e, q);
 	char error[RF_WRITEBACK_TEXT_BYTES];
 
+	preliminary.is_preliminary = true;
+	(void)rf_volume_write_back(&storage, preliminary, error);
+}
+
+static void prepare_stop(struct rf_guard_epoch *e, const struct rf_guard_epoch_request *q)
+{
 	if (q->flags & RF_GUARD_HAS_UNITS)
 		rf_units_hold(e->volume);
-	preliminary.is_preliminary = true;
-	/* The supervisor unmounts only after the writeback. The watch keeps any failure. */
+	/* The supervisor unmounts only after the writeback. */
 	if (e->watch.devices && !rf_writeback_has_service(e->volume) &&
 	    rf_watch_filesystems(&e->watch))
-		(void)rf_volume_write_back(&storage, preliminary, error);
+		write_back_early(e, q);
 }
 
 static void write_back_and_unmount(struct rf_guard_epoch *e,
@@ -198,6 +204,11 @@ static void find_leftover(const struct rf_guard_epoch *e,
 void rf_guard_epoch_serve(struct rf_guard_epoch *e, const struct rf_guard_epoch_request *q,
 			  struct rf_guard_reply *r)
 {
+	if (q->flags & RF_GUARD_SAVE) {
+		if (e->watch.devices)
+			write_back_early(e, q);
+		return;
+	}
 	if (q->flags & RF_GUARD_END_EPOCH)
 		end_epoch_work(e);
 	else if (q->epoch != e->epoch)

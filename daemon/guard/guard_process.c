@@ -12,6 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
+#include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -23,6 +25,7 @@
 #include "ringfence/error.h"
 
 #define ALONE_POLL_MS 100
+#define SAVE_INTERVAL_NS (500 * RF_MS_NS)
 /* Without a daemon, an unsupervised job gets the least default of the isolation timeout. */
 #define ISOLATION_NS (30000 * RF_MS_NS)
 
@@ -40,9 +43,11 @@ struct guard {
 	struct rf_guard_identity id;
 	struct sockaddr_un address;
 	int listen;
-	int daemon;        /* The connection to the daemon, or -1. */
-	uint64_t alone_ns; /* The time at which that connection was closed. */
-	int sessions;      /* The file RF_CTL_SESSIONS_SUFFIX, or -1. */
+	int daemon;         /* The connection to the daemon, or -1. */
+	int daemon_process; /* A pidfd of the process at the other end, for an epoch, or -1. */
+	uint64_t alone_ns;  /* The time at which that connection was closed. */
+	uint64_t saved_ns;  /* The time of the last RF_GUARD_SAVE. */
+	int sessions;       /* The file RF_CTL_SESSIONS_SUFFIX, or -1. */
 	struct rf_guard_job job;
 	int reports[2];  /* The pipe on which the other threads pass packets to this one. */
 	bool is_busy;    /* The second thread owns `work`, `luns` and most of `epoch`. */
@@ -89,10 +94,22 @@ static void drop_next_request(struct guard *g)
 	g->has_next = false;
 }
 
+/* A state holder that hangs keeps the connection of its dead daemon open. */
+static int open_peer_process(int connection)
+{
+	struct ucred peer = {};
+
+	getsockopt(connection, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)});
+	return peer.pid > 0 ? pidfd_open(peer.pid, 0) : -1;
+}
+
 static void set_daemon(struct guard *g, int fd)
 {
 	if (g->daemon >= 0)
 		close(g->daemon);
+	if (g->daemon_process >= 0)
+		close(g->daemon_process);
+	g->daemon_process = fd >= 0 && g->id.is_epoch ? open_peer_process(fd) : -1;
 	g->daemon = fd;
 	g->alone_ns = rf_boot_ns();
 	g->is_awaited = false;
@@ -342,11 +359,25 @@ static void run_session_without_daemon(struct guard *g)
 		exit_guard(g);
 }
 
-/* No daemon can resume the epoch after its lease and hold time, and none has ended it. */
+/*
+ * No daemon can resume the epoch after its lease and hold time, and none has ended it. Until
+ * then the state holder may hang too, and another node may fence this one at any time. Only a
+ * fence makes the writeback safe, because the guard does not know the deadline of the lease.
+ */
 static void run_epoch_without_daemon(struct guard *g)
 {
-	if (rf_boot_ns() - g->alone_ns >= 2ull * g->id.lease_ms * RF_MS_NS)
+	const uint64_t now_ns = rf_boot_ns();
+	uint32_t *flags = &g->work->epoch.flags;
+
+	if (now_ns - g->alone_ns >= 2ull * g->id.lease_ms * RF_MS_NS)
 		exit_guard(g);
+	if (g->is_busy || now_ns - MAX(g->alone_ns, g->saved_ns) < SAVE_INTERVAL_NS ||
+	    !(*flags & RF_GUARD_OWNS_DEVICES) || *flags & RF_GUARD_ALLOWS_OPENERS)
+		return;
+	g->saved_ns = now_ns;
+	*flags = (*flags & ~RF_GUARD_STEPS) | RF_GUARD_SAVE;
+	g->is_busy = true;
+	sem_post(&g->has_work);
 }
 
 /* The next two functions return false with errno on failure. */
@@ -410,7 +441,7 @@ static void set_up_guard(struct guard *g, struct rf_guard_reply *r)
 	pthread_t thread;
 	int error;
 
-	g->daemon = g->listen = g->sessions = g->group = -1;
+	g->daemon = g->daemon_process = g->listen = g->sessions = g->group = -1;
 	g->work = &g->buffer[0];
 	g->next = &g->buffer[1];
 	g->received = &g->buffer[2];
@@ -472,9 +503,10 @@ static void serve_guard_events(struct guard *g)
 {
 	struct pollfd fds[] = {{.fd = g->reports[0], .events = POLLIN},
 			       {.fd = g->daemon, .events = POLLIN},
-			       {.fd = g->listen, .events = POLLIN}};
+			       {.fd = g->listen, .events = POLLIN},
+			       {.fd = g->daemon_process, .events = POLLIN}};
 
-	if (!poll(fds, 3,
+	if (!poll(fds, 4,
 		  g->daemon < 0 ? ALONE_POLL_MS
 		  : g->is_busy  ? RF_GUARD_HEARTBEAT_S * 1000
 				: -1))
@@ -485,6 +517,8 @@ static void serve_guard_events(struct guard *g)
 		receive_request(g);
 	else if (fds[2].revents)
 		accept_daemon(g);
+	else if (fds[3].revents)
+		set_daemon(g, -1);
 	if (g->has_next && !g->is_busy)
 		begin_next_request(g);
 	if (g->daemon < 0 && g->id.is_epoch)

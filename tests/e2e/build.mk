@@ -52,6 +52,7 @@ E2E_TESTS := \
 	tests/e2e/handover.sh \
 	tests/e2e/drain.sh \
 	tests/e2e/end-device-change.sh \
+	tests/e2e/end-hung-holder.sh \
 	tests/e2e/end-lapse.sh \
 	tests/e2e/end-leftover.sh \
 	tests/e2e/end-without-daemon.sh \

@@ -74,6 +74,7 @@ must 30 "the stop begins" grep -qx "pre-demote $((epoch + 1))" "$LAB/events"
 lab_suspend_process "$move"
 rm "$LAB/stop-waits"
 must 30 "node 1 leads" lab_is_leader 1
+expect_exit 0 eval "(ending_enter 1 umount $LAB/mnt)"
 restart_daemon USR2 2
 restart_daemon USR2 1
 kill -CONT "$move"
