@@ -25,6 +25,10 @@ lab_signal_host KILL 1
 lab_expect_fenced 2
 expect_exit 1 grep VIOLATION "$LAB/array.log"
 
+say "A program writes in a later epoch than its own."
+expect_exit 0 lab_write_block "$LAB/host1/data" 0 "epoch 0"
+expect_violation 'stale-write: a program of epoch 0'
+
 say "The key of an evicted host returns."
 lab_array copy-key 2 spare data
 expect_exit 0 lab_write 2

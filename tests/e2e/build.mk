@@ -189,6 +189,7 @@ E2E_TESTS := \
 	tests/e2e/pool-admission.sh \
 	tests/e2e/pool-pending-abort.sh \
 	tests/e2e/late-register.sh \
+	tests/e2e/volume-users.sh \
 	tests/e2e/path-holds.sh \
 	tests/e2e/pool-added-lun.sh \
 	tests/e2e/volume-added-lun.sh \

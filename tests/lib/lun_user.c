@@ -126,7 +126,7 @@ int main(int argc, char **argv)
 		return 2;
 	if (strcmp(argv[1], "find") != 0)
 		hold_device(argv[1], argv[2]);
-	if (!rf_pr_find_user(argv[argc - 1], true, user, sizeof(user)))
+	if (!rf_pr_find_user(argv[argc - 1], RF_PR_USERS_DISCONNECTED, user, sizeof(user)))
 		return 0;
 	puts(user);
 	return 1;

@@ -236,6 +236,7 @@ end:	do
 #endif
 #define AWAITS_ANSWER(l, p) (KNOWS_LATE && late_lun == l && (IS_GROUPED || late_path == p))
 
+/* The gate is closed (rule PR_CLOSED), and no user is outside the gate (rule PR_USERS). */
 #ifdef NO_PR_CLOSED
 #define IS_CLOSED true
 #else

@@ -302,11 +302,15 @@ static void sim_forget_failures(void *dev)
 	((struct host *)dev)->failed_ms = 0;
 }
 
-static bool sim_find_user(void *dev, bool is_joining, char *user, size_t user_bytes)
+static bool sim_find_user(void *dev, enum rf_pr_users scope, char *user, size_t user_bytes)
 {
-	(void)is_joining;
-	snprintf(user, user_bytes, "vg0/data");
-	return ((const struct host *)dev)->has_user;
+	struct host *h = dev;
+
+	h->searches++;
+	h->scope = scope;
+	if (h->has_user)
+		snprintf(user, user_bytes, "vg0/data");
+	return h->has_user;
 }
 
 const struct rf_pr_ops sim_ops = {.list_paths = sim_paths,

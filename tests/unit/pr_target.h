@@ -61,7 +61,9 @@ struct host {
 	unsigned first, paths;
 	/* This value is part of each path ID, so a restored path gets a new ID. */
 	uint64_t started;
-	uint64_t failed_ms; /* A write has last failed at this time, or it is 0. */
+	uint64_t failed_ms;     /* A write has last failed at this time, or it is 0. */
+	unsigned searches;      /* Counts the searches for users. */
+	enum rf_pr_users scope; /* The last search had this scope. */
 	bool is_queueing, has_writes, has_orphaned_command, is_read_only;
 	bool has_user, lacks_multipath, has_failed_queued_io;
 	struct rf_pr pr;

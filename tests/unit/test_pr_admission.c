@@ -254,6 +254,45 @@ static void hold_of_a_fenced_host_lasts_until_it_is_closed(void **state)
 	assert_held(false, false);
 }
 
+static void user_keeps_a_volume_from_being_led(void **state)
+{
+	(void)state;
+	b.has_user = true;
+	t.changes = 0;
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_FAILED);
+	assert_non_null(strstr(b.a.text, "vg0/data"));
+	assert_int_equal(b.scope, RF_PR_USERS_OUTSIDE_GATE);
+	assert_int_equal(t.changes, 0);
+	rf_pr_revoke(&b.pr, 6, &b.a);
+	b.has_user = false;
+	t.now_ms += 2000;
+	check_reservation(&b);
+	assert_string_equal(b.pr.user, "");
+}
+
+static void run_checks(struct host *h, unsigned seconds)
+{
+	for (unsigned i = 0; i < seconds; i++, t.now_ms += 1000)
+		check_reservation(h);
+}
+
+static void follower_searches_once_for_each_leadership(void **state)
+{
+	(void)state;
+	run_checks(&b, 600);
+	assert_int_equal(b.searches, 1);
+	assert_false(b.is_read_only);
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
+	assert_int_equal(b.searches, 1);
+	rf_pr_revoke(&b.pr, 6, &b.a);
+	assert_int_equal(take_reservation(&c, 7), RF_FENCE_OK);
+	run_checks(&b, 5);
+	b.has_user = true;
+	run_checks(&b, 60);
+	assert_string_equal(b.pr.user, "vg0/data");
+	assert_int_equal(take_reservation(&b, 8), RF_FENCE_FAILED);
+}
+
 static void take_over_on_b(void)
 {
 	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
@@ -329,6 +368,8 @@ int main(void)
 		TEST(restarted_fencer_keeps_the_hold),
 		TEST(new_disk_of_an_unconfirmed_registration_is_held),
 		TEST(next_admission_ends_a_hold),
+		TEST(user_keeps_a_volume_from_being_led),
+		TEST(follower_searches_once_for_each_leadership),
 		TEST(hold_of_a_fenced_host_lasts_until_it_is_closed),
 		TEST(fenced_host_stays_fenced),
 		TEST(path_without_multipath_needs_a_new_epoch),

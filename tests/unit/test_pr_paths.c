@@ -77,6 +77,12 @@ int rf_pr_set_read_only(const char *device, bool is_read_only)
 	return 0;
 }
 
+bool rf_pr_find_user(const char *device, enum rf_pr_users scope, char *user, size_t user_bytes)
+{
+	(void)device, (void)scope, (void)user, (void)user_bytes;
+	return false;
+}
+
 bool rf_pr_is_read_only(const char *device)
 {
 	(void)device;

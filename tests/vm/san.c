@@ -4,8 +4,8 @@
  *
  * This writer ignores the leadership, so only the storage can protect the data from it. It
  * continuously writes blocks with a counter into a ring in its region, and reopens the device
- * after a refused write. It prints its counters five times a second, and whenever writes change
- * between accepted and refused:
+ * after a refused write, unless it is read-only. It prints its counters five times a second,
+ * and whenever writes change between accepted and refused:
  *
  *   write NAME accepted|refused ACCEPTED REFUSED LAST_SEQ_ACCEPTED STALE LOST JUDGED
  *
@@ -24,10 +24,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <linux/fs.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -86,12 +88,26 @@ static bool read_ring(off_t region, uint64_t *newest)
 	return true;
 }
 
+/* The fencer makes the device read-only while it searches for programs that have it open. */
+static bool is_read_only(void)
+{
+	const int fd = open(w.device, O_RDONLY | O_CLOEXEC);
+	int flag = 0;
+
+	if (fd >= 0) {
+		ioctl(fd, BLKROGET, &flag);
+		close(fd);
+	}
+	return flag;
+}
+
 static bool write_block(void)
 {
 	off_t at = w.own + (off_t)(++w.seq % BLOCKS) * BLOCK_BYTES;
 
 	block[0] = w.seq;
-	if (open_device() && pwrite(w.fd, block, sizeof(block), at) == (ssize_t)sizeof(block))
+	if ((w.fd >= 0 || (!is_read_only() && open_device())) &&
+	    pwrite(w.fd, block, sizeof(block), at) == (ssize_t)sizeof(block))
 		return true;
 	if (w.fd >= 0)
 		close(w.fd);

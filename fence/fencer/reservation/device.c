@@ -351,7 +351,9 @@ static void dev_fail_queued_io(void *dev)
 	for (unsigned i = 0; i < d->path_count; i++) {
 		const struct rf_pr_condition *c = &d->path[i]->condition;
 
-		if (!c->is_withdrawn && !c->is_offline && !c->is_failed)
+		/* A new disk serves no request until multipathd has added it. */
+		if (d->path[i]->blockdev.map && !c->is_withdrawn && !c->is_offline &&
+		    !c->is_failed)
 			return;
 		/* The path may have returned since it was listed. */
 		has_withdrawn |= !c->is_deleted && rf_pr_is_withdrawn(&d->path[i]->blockdev);
@@ -499,10 +501,9 @@ static void dev_forget_failures(void *dev)
 	rf_pr_store_failures(d->name, &d->failures);
 }
 
-static bool dev_find_user(void *dev, bool is_joining, char *user, size_t user_bytes)
+static bool dev_find_user(void *dev, enum rf_pr_users scope, char *user, size_t user_bytes)
 {
-	return rf_pr_find_user(((const struct rf_pr_dev *)dev)->name, is_joining, user,
-			       user_bytes);
+	return rf_pr_find_user(((const struct rf_pr_dev *)dev)->name, scope, user, user_bytes);
 }
 
 static void dev_sleep_ms(void *dev, unsigned ms)

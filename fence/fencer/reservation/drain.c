@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <sys/param.h>
 
+#include "admission.h"
 #include "commands.h"
 #include "drain.h"
 #include "ringfence/rule.h"
@@ -18,6 +19,10 @@
 #define POLL_MS 2u
 #define DRAIN_MS 2000u
 #define DRAIN_ATTEMPTS 3u
+/* A short-lived opener, such as udev, must not make the takeover of a volume fail. */
+#define SEARCH_ATTEMPTS 5u
+#define SEARCH_PAUSE_MS 50u
+#define REPEAT_MS 2000u /* A search that has failed is repeated after this time. */
 
 static bool report_busy(const struct rf_pr *p, const char *reason, struct rf_pr_result *a)
 {
@@ -74,10 +79,52 @@ static bool drain_queues(struct rf_pr *p, struct rf_pr_result *a)
 	return report_busy(p, reason, a);
 }
 
+static bool check_lun_unused(struct rf_pr *p, bool is_joining, struct rf_pr_result *a)
+{
+	const enum rf_pr_users scope =
+		is_joining ? RF_PR_USERS_DISCONNECTED : RF_PR_USERS_MAPPED;
+	char user[56];
+
+	if (!RF_RULE(PR_DRAIN, p->ops->find_user(p->dev, scope, user, sizeof(user))))
+		return true;
+	rf_pr_set_result(a, RF_FENCE_FAILED, EBUSY,
+			 p->is_pool ? "The LUN is used without a host lease by %s. Stop the "
+				      "programs, unmount, and run `vgchange -an`"
+				    : "The returned LUN is still used by %s. Remove it from "
+				      "that user, and add it again when it is fenced",
+			 user);
+	return false;
+}
+
+static enum rf_pr_users get_volume_scope(const struct rf_pr *p)
+{
+	return p->is_gate_open ? RF_PR_USERS_ACTIVE : RF_PR_USERS_OUTSIDE_GATE;
+}
+
+static bool check_volume_unused(struct rf_pr *p, struct rf_pr_result *a)
+{
+	const enum rf_pr_users scope = get_volume_scope(p);
+	unsigned attempts = *p->user ? 1 : SEARCH_ATTEMPTS;
+
+	while (RF_RULE(PR_USERS, p->ops->find_user(p->dev, scope, p->user, sizeof(p->user)))) {
+		if (!--attempts || p->ops->has_urgent_request(p->dev)) {
+			p->next_search_ms = rf_pr_now_ms(p) + REPEAT_MS;
+			rf_pr_set_result(
+				a, RF_FENCE_FAILED, EBUSY,
+				"Cannot take the reservation: a LUN is still used by %s. "
+				"Stop that user",
+				p->user);
+			return false;
+		}
+		p->ops->sleep_ms(p->dev, SEARCH_PAUSE_MS);
+	}
+	*p->user = 0;
+	return true;
+}
+
 bool rf_pr_close_host(struct rf_pr *p, bool is_joining, struct rf_pr_result *a)
 {
-	const bool needs_no_user = p->is_pool || p->is_deferred;
-	char user[56];
+	const bool is_whole_volume = !p->is_pool && !p->is_deferred;
 
 	p->is_closed = false;
 	if (RF_RULE(PR_DRAIN, true))
@@ -85,18 +132,33 @@ bool rf_pr_close_host(struct rf_pr *p, bool is_joining, struct rf_pr_result *a)
 	p->is_read_only = true;
 	p->ops->fail_queued_io(p->dev);
 	/* Test the queues first, because find_user() would block while they are stalled. */
-	if (needs_no_user && !probe_queues(p, a))
-		return false;
-	if (RF_RULE(PR_DRAIN, needs_no_user && p->ops->find_user(p->dev, is_joining, user,
-								 sizeof(user)))) {
-		rf_pr_set_result(
-			a, RF_FENCE_FAILED, EBUSY,
-			p->is_pool ? "The LUN is used without a host lease by %s. Stop the "
-				     "programs, unmount, and run `vgchange -an`"
-				   : "The returned LUN is still used by %s. Remove it from "
-				     "that user, and add it again when it is fenced",
-			user);
-		return false;
-	}
+	if (!is_whole_volume || !p->is_unused)
+		if (!probe_queues(p, a) ||
+		    !(is_whole_volume ? check_volume_unused(p, a)
+				      : check_lun_unused(p, is_joining, a)))
+			return false;
 	return p->is_closed = drain_queues(p, a);
+}
+
+/* The first search leaves the LUN writable, because LVM may be activating its volumes. */
+void rf_pr_search_ahead(struct rf_pr *p)
+{
+	const uint64_t now_ms = rf_pr_now_ms(p);
+	const bool is_settled = now_ms >= p->settled_ms;
+	char user[RF_PR_USER_BYTES];
+	struct rf_pr_result a;
+	bool is_unused;
+
+	if (p->is_pool || p->is_deferred || p->is_unused || now_ms < p->next_search_ms ||
+	    !(*p->user || (is_settled && p->state.is_reserved && rf_pr_is_fenced(p))))
+		return;
+	if (*p->user)
+		is_unused = rf_pr_close_host(p, false, &a);
+	else
+		is_unused =
+			probe_queues(p, &a) &&
+			(!p->ops->find_user(p->dev, get_volume_scope(p), user, sizeof(user)) ||
+			 rf_pr_close_host(p, false, &a));
+	p->is_unused = is_unused && is_settled;
+	p->next_search_ms = rf_pr_now_ms(p) + REPEAT_MS;
 }

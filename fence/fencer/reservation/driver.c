@@ -159,6 +159,7 @@ static int init_reservation(struct reservation *r, char *const *params, char *er
 			rf_pr_dev_use_for_pool(r->pr.dev);
 		rf_pr_dev_set_drain(r->pr.dev, r->drain);
 		rf_pr_dev_track_failures(r->pr.dev);
+		rf_pr_share_search(r->device);
 		subscribe_to_uevents(r);
 		return 0;
 	}
@@ -310,6 +311,13 @@ static uint32_t pr_get_caps(void *state, char *text, size_t bytes)
 			 "The array does not fence this standby on %.16s. It may share the "
 			 "leader's hypervisor or initiator name. Separate the two hosts",
 			 r->inspection.unfenced_path);
+		return can | RF_FENCE_UNSAFE;
+	}
+	if (*r->pr.user) {
+		snprintf(text, bytes,
+			 "A takeover would admit the writes of %s, which uses a LUN. Stop that "
+			 "user",
+			 r->pr.user);
 		return can | RF_FENCE_UNSAFE;
 	}
 	return can | (rf_pr_dev_lacks_iostats(r->pr.dev, text, bytes) ? RF_FENCE_UNSAFE : 0);

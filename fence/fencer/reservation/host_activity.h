@@ -4,6 +4,7 @@
 #define RF_FENCE_FENCER_RESERVATION_HOST_ACTIVITY_H
 
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 struct rf_pr_activity {
@@ -23,12 +24,22 @@ struct rf_pr_activity {
 void rf_pr_read_activity(const char *sysfs, dev_t device, bool with_holders,
 			 struct rf_pr_activity *activity);
 
+/* Selects the users that count. A process or loop device that can only read never counts. */
+enum rf_pr_users : uint8_t {
+	RF_PR_USERS_OUTSIDE_GATE, /* As the next value, but nothing above a gate device counts.
+				   */
+	RF_PR_USERS_ACTIVE, /* Mounts, loop devices and processes, but no idle mapped device. */
+	RF_PR_USERS_MAPPED, /* Also each mapped device that needs a lock. */
+	RF_PR_USERS_DISCONNECTED, /* Also an open logical volume that could be reconnected. */
+};
+
 /*
- * Return true if a mapped device, a mount or a process can write to `device`, and name that
- * user in `user`. Otherwise write back the page cache, so that no write of a former user
- * remains. With `is_joining`, an open logical volume that could be reconnected also counts.
+ * Return true if `device` may have such a user, and name it in `user`. Otherwise write back the
+ * page cache, so that no write of a former user remains.
  */
-bool rf_pr_find_user(const char *device, bool is_joining, char *user, size_t user_bytes);
+bool rf_pr_find_user(const char *device, enum rf_pr_users scope, char *user, size_t user_bytes);
+/* Let one such search cover all LUNs of a volume. Call this for each, before any search. */
+void rf_pr_share_search(const char *device);
 
 /* Set or clear the kernel's read-only flag of `device`. Returns 0 or -errno. */
 int rf_pr_set_read_only(const char *device, bool is_read_only);

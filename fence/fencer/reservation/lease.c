@@ -55,6 +55,8 @@ static void end_epoch(struct rf_pr *p, uint64_t epoch)
 {
 	p->ended_epoch = MAX(p->ended_epoch, MAX(epoch, rf_pr_key_epoch(p->key)));
 	p->has_ended = true;
+	if (p->key)
+		p->settled_ms = rf_pr_now_ms(p) + RF_PR_SETTLE_MS;
 	p->key = p->refused_epoch = 0;
 	p->ops->fail_queued_io(p->dev);
 }
@@ -115,6 +117,7 @@ void rf_pr_evict(struct rf_pr *p, uint32_t node, uint64_t epoch, uint64_t eviden
 	}
 	if (node == p->node && epoch != p->exclusion[node - 1].epoch) {
 		end_epoch(p, epoch - 1);
+		p->is_gate_open = false;
 		p->commands = 0;
 		for (unsigned i = 0; i < p->path_count; i++)
 			p->path[i].retry_ms = p->path[i].backoff_ms = 0;
@@ -195,7 +198,9 @@ void rf_pr_grant(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 	p->refused_epoch = 0;
 	if (p->is_read_only)
 		p->ops->set_read_only(p->dev, false);
-	p->is_read_only = p->is_closed = p->is_deferred = false;
+	p->is_read_only = p->is_closed = p->is_deferred = p->is_unused = false;
+	p->is_gate_open = true;
+	*p->user = 0;
 	rf_pr_set_result(a, RF_FENCE_OK, 0, "reserved");
 }
 
@@ -249,6 +254,7 @@ void rf_pr_revoke(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 		return;
 	}
 	end_epoch(p, epoch);
+	p->is_gate_open = false;
 	if (p->is_pool)
 		leave_pool(p, epoch, a);
 	else if (!epoch || !p->is_state_valid ||
@@ -300,6 +306,8 @@ static void monitor_without_epoch(struct rf_pr *p)
 	p->is_monitoring = true;
 	if (rf_pr_is_fenced(p) && !p->is_closed && has_withdrawn_path(p))
 		rf_pr_close_host(p, false, &a);
+	else if (!is_admitting)
+		rf_pr_search_ahead(p);
 	p->is_monitoring = false;
 	if (!p->is_closed)
 		rf_pr_begin_holds(p);

@@ -4,6 +4,7 @@
 #define RF_FENCE_FENCER_RESERVATION_OPS_H
 
 #include "hold.h"
+#include "host_activity.h"
 #include "paths.h"
 #include "state.h"
 
@@ -92,8 +93,8 @@ struct rf_pr_ops {
 	uint64_t (*find_last_failure_ms)(void *dev);
 	/* Forget the failures so far, because all earlier writes have ended. */
 	void (*forget_failures)(void *dev);
-	/* See rf_pr_find_user(). Only pools need this operation. */
-	bool (*find_user)(void *dev, bool is_joining, char *user, size_t user_bytes);
+	/* See rf_pr_find_user(). */
+	bool (*find_user)(void *dev, enum rf_pr_users scope, char *user, size_t user_bytes);
 };
 
 struct rf_pr;

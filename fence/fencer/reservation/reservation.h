@@ -18,6 +18,8 @@
 #include "ringfence/fence.h"
 #include "ringfence/reservation.h"
 
+#define RF_PR_USER_BYTES 72u
+
 /* Holds the progress of excluding the epochs of one lease before `epoch`. */
 struct rf_pr_exclusion {
 	uint64_t epoch;
@@ -100,9 +102,14 @@ struct rf_pr {
 	bool is_inherited;  /* An earlier fencer process has registered `key`. */
 	bool is_read_only;  /* The LUN's read-only flag may be set. */
 	bool is_closed;     /* The host has drained, and has had no GRANT since. */
-	bool is_monitoring; /* The periodic check runs, so a test of the queues must be brief.
-			     */
+	bool is_monitoring; /* The periodic check runs, so a test read must be brief. */
 	bool is_deferred;   /* The epoch was opened without this LUN, and its service runs. */
+	bool is_gate_open;  /* A GRANT has followed the last REVOKE and EVICT. */
+	/* For a volume, a search has found no user, and the host has had no GRANT since. */
+	bool is_unused;
+	char user[RF_PR_USER_BYTES]; /* The user that keeps the host from leading, or "". */
+	uint64_t settled_ms;         /* A search before this time does not set `is_unused`. */
+	uint64_t next_search_ms;     /* rf_pr_search_ahead() does nothing before this time. */
 	/* A read of the claim that began at this time has confirmed the epoch of `key`; or 0.
 	 */
 	uint64_t confirmed_ms;

@@ -1,25 +1,46 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finds the users of a pool's LUN that remain from an older epoch. Their locks may belong to
- * other hosts by now, and a new registration would admit their writes.
+ * Finds the users of a LUN that remain from an older epoch. Another host may have written
+ * since, and a new registration would admit their writes.
  *
  * The kernel counts every opener of a device-mapper device, so such a device is unused only if
  * each opener is known to be harmless. Other devices have no count, and rely on the search.
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "daemon/lib/cache/page_cache.h"
 #include "daemon/lib/cache/users.h"
+#include "daemon/lib/sys/clock.h"
 #include "host_activity.h"
 #include "ringfence/error.h"
+#include "ringfence/gate.h"
+#include "ringfence/limits.h"
+
+#define SHARED_MS 1000
 
 struct user_search {
 	char user[RF_USER_TEXT_BYTES]; /* The first user that was found, or "". */
 };
+
+/*
+ * A search reads the descriptors of all processes, so the LUNs of a volume share one. Each LUN
+ * uses its result once, and only within SHARED_MS. A user of one LUN thus stops the takeover
+ * before it has preempted on another.
+ */
+static struct {
+	pthread_mutex_t lock;
+	char *devices; /* An argz(3) vector. */
+	size_t bytes;
+	bool has_result[RF_DEVICES_MAX]; /* The index is the position in `devices`. */
+	struct user_search search;
+	int result;
+	int64_t expires_ms;
+} volume = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 /*
  * Return true if the device exists without any lock. This applies to a partition map of
@@ -29,6 +50,12 @@ static bool needs_no_lock(const struct rf_stack_device *device)
 {
 	return rf_stack_is_partition(device) ||
 	       rf_block_matches(device->block, "dm/name", "*[!-]-lvmlock");
+}
+
+static bool is_gate(const struct rf_stack_device *device)
+{
+	return device->link == RF_STACK_HOLDER &&
+	       rf_block_matches(device->block, "dm/uuid", RF_GATE_UUID_PREFIX "*");
 }
 
 static int note_user(const struct rf_user *user, void *ctx)
@@ -104,25 +131,75 @@ static int find_disconnected_lv(struct user_search *search)
 	return 0;
 }
 
-bool rf_pr_find_user(const char *device, bool is_joining, char *user, size_t user_bytes)
+static int visit_users(const char *devices, size_t bytes, enum rf_pr_users scope,
+		       struct user_search *search)
 {
+	const unsigned ignored = scope < RF_PR_USERS_MAPPED ? RF_USER_DEVICE : 0;
+
+	return rf_users_visit(&(struct rf_user_search){
+		.devices = devices,
+		.devices_bytes = bytes,
+		.kinds = RF_USER_ANY & ~ignored,
+		.includes_paths = true,
+		.includes_sockets = true,
+		.is_excluded = scope == RF_PR_USERS_OUTSIDE_GATE ? is_gate : NULL,
+		.visit = note_user,
+		.ctx = search});
+}
+
+void rf_pr_share_search(const char *device)
+{
+	/* A LUN that is not listed is searched alone. */
+	if (argz_count(volume.devices, volume.bytes) < RF_DEVICES_MAX)
+		(void)argz_add(&volume.devices, &volume.bytes, device);
+}
+
+/* Search outside the gates of all LUNs of the volume. */
+static int visit_volume_users(const char *device, struct user_search *search)
+{
+	size_t index = 0;
+	int rc;
+
+	rf_each_path (volume.devices, volume.bytes, listed) {
+		if (!strcmp(listed, device))
+			break;
+		index++;
+	}
+	if (index == argz_count(volume.devices, volume.bytes))
+		return visit_users(device, strlen(device) + 1, RF_PR_USERS_OUTSIDE_GATE,
+				   search);
+	pthread_mutex_lock(&volume.lock);
+	if (!volume.has_result[index] || rf_boot_ms() >= volume.expires_ms) {
+		*volume.search.user = 0;
+		volume.result = visit_users(volume.devices, volume.bytes,
+					    RF_PR_USERS_OUTSIDE_GATE, &volume.search);
+		volume.expires_ms = rf_boot_ms() + SHARED_MS;
+		memset(volume.has_result, true, sizeof(volume.has_result));
+	}
+	volume.has_result[index] = false;
+	*search = volume.search;
+	rc = volume.result;
+	pthread_mutex_unlock(&volume.lock);
+	return rc;
+}
+
+bool rf_pr_find_user(const char *device, enum rf_pr_users scope, char *user, size_t user_bytes)
+{
+	const bool is_outside_gate = scope == RF_PR_USERS_OUTSIDE_GATE;
 	struct user_search search = {};
-	const struct rf_stack_walk stack = {.visit = finish_stacked_device, .ctx = &search};
+	const struct rf_stack_walk stack = {.is_excluded = is_outside_gate ? is_gate : NULL,
+					    .visit = finish_stacked_device,
+					    .ctx = &search};
 	const struct rf_stack_walk paths = {.visit = write_back_path};
-	int rc = rf_users_visit(&(struct rf_user_search){.devices = device,
-							 .devices_bytes = strlen(device) + 1,
-							 .kinds = RF_USER_ANY,
-							 .includes_paths = true,
-							 .includes_sockets = true,
-							 .visit = note_user,
-							 .ctx = &search});
+	int rc = is_outside_gate ? visit_volume_users(device, &search)
+				 : visit_users(device, strlen(device) + 1, scope, &search);
 
 	/* Write back last, because a writer can exit during the search and leave dirty pages.
 	 */
 	if (!rc)
 		rc = rf_stack_visit(&stack, device) ?: rf_stack_visit_paths(&paths, device);
 	/* An LV is marked before it is disconnected, so this order cannot miss it. */
-	if (is_joining && !rc && !*search.user)
+	if (scope == RF_PR_USERS_DISCONNECTED && !rc && !*search.user)
 		rc = find_disconnected_lv(&search);
 	if (*search.user)
 		snprintf(user, user_bytes, "%s", search.user);

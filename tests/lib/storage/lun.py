@@ -7,6 +7,7 @@ import errno
 import functools
 import mmap
 import os
+import re
 import time
 from collections import Counter
 from collections.abc import Callable
@@ -101,6 +102,11 @@ class Judge:
         elif write.sent_epoch not in (0, write.epoch):
             self.report("stale-write", f"{who} from epoch {write.sent_epoch} was admitted in epoch {write.epoch}")
         self.writers[write.node] = write.epoch
+
+    def check_program(self, write: Write) -> None:
+        """The array cannot see which program writes, so a test starts its data with "epoch N" to state that."""
+        if (match := re.match(rb"epoch ?(\d+)", write.data)) and int(match[1]) < write.epoch:
+            self.report("stale-write", f"a program of epoch {int(match[1])} has written in epoch {write.epoch}")
 
     def check_rejection(self, write: Write) -> None:
         if epoch := self.writers.get(write.node):
@@ -217,6 +223,7 @@ class Lun:
         else:
             write.epoch, write.admitted_at = get_epoch(self.get_key(nexus)) or self.find_epoch(write.node), now
             self.judge.check_admission(write)
+            self.judge.check_program(write)
             if stalls:
                 self.stalled.insert(0, land)
             elif self.write_us:

@@ -89,15 +89,14 @@ static void claim(struct campaign *c)
 	send_evict(c);
 }
 
-/* Without a gate, a daemon stops the programs of its last epoch before it campaigns again. */
+/* A daemon campaigns even if a program of its last epoch has escaped the stop. */
 void supersede(struct host *h, const struct host *victim)
 {
 	struct campaign *c = &h->campaign[get_lease(victim)];
 
 	if (h->is_off || h->is_old || h->frozen_until > now || c->phase != IDLE)
 		return;
-	if (is_pool ? h != victim && own_campaign(h)->phase == OPEN
-		    : !h->user_epoch || mix.gate != GATE_NONE)
+	if (!is_pool || (h != victim && own_campaign(h)->phase == OPEN))
 		claim(c);
 }
 

@@ -30,6 +30,7 @@
 	x(PR_RESUME) \
 	x(PR_TEST_WRITE) \
 	x(PR_TRUST) \
+	x(PR_USERS) \
 	x(PR_WAIT)
 /* clang-format on */
 

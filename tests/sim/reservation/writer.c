@@ -228,11 +228,21 @@ bool rf_read_through_queues(const char *device)
 	return true;
 }
 
-bool rf_pr_find_user(const char *device, bool is_joining, char *user, size_t user_bytes)
+/* A closed map is no longer above the LUN. The search can leave out a gate device. */
+bool rf_pr_find_user(const char *device, enum rf_pr_users scope, char *user, size_t user_bytes)
 {
-	(void)device, (void)is_joining;
-	snprintf(user, user_bytes, "a logical volume");
-	return running->host->user_epoch;
+	const struct host *h = running->host;
+
+	(void)device;
+	if (!h->user_epoch || (mix.gate == GATE_MAP && !h->gate_epoch) ||
+	    (mix.gate == GATE_DEADLINE && scope == RF_PR_USERS_OUTSIDE_GATE))
+		return false;
+	snprintf(user, user_bytes, "a program");
+	return true;
+}
+
+void rf_pr_share_search(const char *)
+{
 }
 
 bool rf_pr_is_read_only(const char *device)

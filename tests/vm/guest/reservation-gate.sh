@@ -72,7 +72,13 @@ exec 5<&-
 dmsetup remove $MAP
 ask map 1 0 1 $LUN; expect "the old epoch gets no map" "failed 1: *epoch 1 has ended*"
 ask revoke 2; expect "a revoke ignores a missing map" "ok 2: *"
-lead 3
+dmsetup create lv --table "0 1024 linear $LUN 0" && dmsetup mknodes lv
+exec 5<>/dev/mapper/lv
+ask evict 3; expect "a writer of a logical volume prevents a new epoch" "failed 3: *still used by process*"
+exec 5</dev/mapper/lv 6<$LUN
+lead 3 # The logical volume is still active, and has a reader.
+exec 5<&- 6<&-
+dmsetup remove lv
 # Release 0.5.0 creates its maps without a UUID.
 dmsetup create $MAP --table "0 $size linear $LUN 0"
 ask revoke 3; expect "the revoke succeeds" "ok 3: *"
@@ -107,7 +113,9 @@ ask evict 5; expect "an undrained gate prevents a new epoch" "failed 5: Cannot t
 release_write
 ask revoke 4; expect "the gate drains" "ok 4: gate vol is closed and drained"
 is "the closed gate rejects writes" EIO "$(io write 0 5)"
-ask evict 5
+exec 5<>$DEV
+ask evict 5; expect "a writer above the closed gate does not prevent a new epoch" "ok 5: *"
+exec 5<&-
 ask grant 5 $((1000 * SLOW)); expect "the next epoch opens the gate" "ok 5: *"
 ask wait; expect "the fencer reports the deadline" "shut ok 5: *reason: expired"
 [ "$answer" = none ] || end_fencer
