@@ -226,6 +226,32 @@ static bool is_mounted_privately(const struct user_check *c, dev_t device)
 	return is_mounted;
 }
 
+/* Returns true if the check at the end of that job would count the user as new. */
+static bool is_checked_by(const struct rf_other_holder *holder, int directory,
+			  const struct rf_user_id *user)
+{
+	struct rf_job_users other;
+	bool is_checked;
+
+	rf_job_users_init(&other, directory, holder->job);
+	load_record(&other);
+	is_checked = other.start.boot_ns && !contains_user(&other.older, user);
+	clear_users(&other.older);
+	return is_checked;
+}
+
+/* A holder that has only entered an older mount would not keep its lock for that mount. */
+static bool is_used_by_other_job(const struct user_check *c, const struct rf_user_id *user)
+{
+	const struct rf_other_holders all = c->search->holders;
+
+	for (const struct rf_other_holder *h = all.holder; h < all.holder + all.count; h++)
+		if (h->job && is_checked_by(h, c->users->directory, user) &&
+		    rf_holders_use_device((struct rf_other_holders){h, 1}, user))
+			return true;
+	return false;
+}
+
 /*
  * While only doubtful users are left, the job has no process that could create another. Later
  * mounts and devices are then ignored, because other jobs could otherwise keep the lock
@@ -246,8 +272,7 @@ static enum rf_job_leftover judge_user(const struct user_check *c, const struct 
 			       ? RF_LEFTOVER_NONE
 			       : RF_LEFTOVER_FOUND;
 	if ((u->doubtful.count && !contains_user(&u->doubtful, &user->id)) ||
-	    is_mounted_privately(c, user->id.device) ||
-	    rf_holders_use_device(holders, &user->id))
+	    is_mounted_privately(c, user->id.device) || is_used_by_other_job(c, &user->id))
 		return RF_LEFTOVER_NONE;
 	return has_working_holder(holders) ? RF_LEFTOVER_DOUBTFUL : RF_LEFTOVER_FOUND;
 }

@@ -128,6 +128,24 @@ for command in "mount $lun $LAB/mnt; cd $LAB/mnt; touch $LAB/second.runs; read l
 	end_job second "$JOB" 0
 done
 
+say "A later job that enters a mount does not take it over."
+start_job first "mount $lun $LAB/mnt"
+first=$JOB
+start_job second "cd $LAB/mnt"
+end_job first "$first" 0
+end_job second "$JOB" 0
+expect_free second
+expect_held first
+umount "$LAB/mnt"
+expect_free first
+
+say "A new mount is not older because the device had another one when the job started."
+mount "$lun" "$LAB/mnt"
+expect_exit 74 "${lock[@]}" pool0 first -c "umount $LAB/mnt && mount $lun $LAB/mnt"
+expect_held first
+umount "$LAB/mnt"
+expect_free first
+
 say "A mount that may belong to either job keeps both locks, and fails only the last."
 start_job first true
 first=$JOB

@@ -14,22 +14,24 @@
 #include "filesystem.h"
 
 /* An exclusive open would also detect a filesystem, but could make a concurrent mount fail. */
-bool rf_filesystem_is_live(const struct rf_stack_device *device)
+uint64_t rf_filesystem_get_instance(const struct rf_stack_device *device)
 {
 	char pattern[PATH_MAX];
+	struct stat st = {};
 	glob_t matches;
 
 	snprintf(pattern, sizeof(pattern), "/sys/fs/{ext4,xfs,f2fs,btrfs/*/devices}/%s",
 		 device->name);
 	if (!*device->name || glob(pattern, GLOB_BRACE | GLOB_NOSORT, NULL, &matches))
-		return false;
+		return 0;
+	lstat(matches.gl_pathv[0], &st);
 	globfree(&matches);
-	return true;
+	return st.st_ino;
 }
 
 bool rf_filesystem_exists(const struct rf_mounts *mounts, const struct rf_stack_device *device)
 {
-	return rf_mounts_find(mounts, device->number) || rf_filesystem_is_live(device);
+	return rf_mounts_find(mounts, device->number) || rf_filesystem_get_instance(device);
 }
 
 /*

@@ -6,10 +6,12 @@
 #include "stack.h"
 
 /*
- * Returns true if sysfs lists a filesystem on the device. It lists ext4, XFS, F2FS and btrfs
- * until their last use has ended, even after a lazy unmount. The device is not accessed.
+ * Returns the inode number under which sysfs lists a filesystem on the device, or 0. A new
+ * superblock gets a new number (kernfs_create_dir_ns() in fs/kernfs/dir.c). sysfs lists ext4,
+ * XFS, F2FS and btrfs until their last use has ended, even after a lazy unmount. The device is
+ * not accessed.
  */
-bool rf_filesystem_is_live(const struct rf_stack_device *device);
+uint64_t rf_filesystem_get_instance(const struct rf_stack_device *device);
 /* Returns true if the filesystem is live, or has a mount in `mounts`. */
 bool rf_filesystem_exists(const struct rf_mounts *mounts, const struct rf_stack_device *device);
 

@@ -85,9 +85,10 @@ static bool report_filesystem(struct user_scan *s, const struct rf_stack_device 
 			      const char *name)
 {
 	const struct rf_mount *m = rf_mounts_find(&s->stacks.mounts, d->number);
+	const uint64_t instance = rf_filesystem_get_instance(d);
 	char point[RF_USER_TEXT_BYTES];
 
-	if (!m && !rf_filesystem_is_live(d))
+	if (!m && !instance)
 		return false;
 	if (!m)
 		snprintf(point, sizeof(point), "of %s without a mount point", name);
@@ -96,7 +97,9 @@ static bool report_filesystem(struct user_scan *s, const struct rf_stack_device 
 	else
 		snprintf(point, sizeof(point), "%.100s of process %d", m->path, (int)m->pid);
 	report_user(s,
-		    (struct rf_user){.id = {.device = d->number, .kind = RF_USER_MOUNT},
+		    (struct rf_user){.id = {.device = d->number,
+					    .generation = instance,
+					    .kind = RF_USER_MOUNT},
 				     .name = point,
 				     .device = d},
 		    "the mount");

@@ -37,7 +37,8 @@ enum rf_user_kind : unsigned {
 /* Identifies a user in any number of searches. It has no padding, so memcmp(3) compares it. */
 struct rf_user_id {
 	uint64_t device; /* The device that is used, or the stacked or loop device itself. */
-	/* The start time of a process, the disk sequence number of a device, or 0. */
+	/* The start time of a process, the disk sequence number of a device, the instance of a
+	 * filesystem, or 0. */
 	uint64_t generation;
 	pid_t pid; /* Is 0 unless the user is a process. */
 	enum rf_user_kind kind;
