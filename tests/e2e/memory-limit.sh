@@ -58,5 +58,8 @@ END
 chmod 755 "$LAB/hooks/large"
 expect_exit 0 tool 1 handover "$LAB_VOLUME" --to 2
 must 30 "the hook runs" test -e "$LAB/hook-ran"
+# The killed hook has failed, so it repeats until it is corrected.
+must 30 "the failed hook is a fault" lab_has_logged 1 "cause=leftover .*exited with 137"
+rm "$LAB/hooks/large"
 await_protection_cause none
 say "memory-limit: the fault is reported, and the daemon survives a hook that is too large"

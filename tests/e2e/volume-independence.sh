@@ -59,7 +59,7 @@ must 60 "node 2 follows" has_roles 2 follower $volumes
 expect "each volume has a fencer that is a child of the daemon" \
 	[ "$(pgrep -c -P "${LAB_DAEMON[1]}" -x ringfence-fence)" = $volumes ]
 expect "the fencers were forked from one process" [ "$(count_address_layouts)" = 1 ]
-suspended=$(pgrep -P "${LAB_DAEMON[1]}" -f "ringfence-fencer none cache=$LAB_DISKS/vol2( |\$)") ||
+suspended=$(pgrep -P "${LAB_DAEMON[1]}" -f "ringfence-fencer none .*cache=$LAB_DISKS/vol2( |\$)") ||
 	lab_fail "no fencer shows the command line of vol2"
 
 fencers=$(list_fencers)
