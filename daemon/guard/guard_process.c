@@ -13,13 +13,13 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
-#include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/file_lock.h"
+#include "daemon/lib/sys/pidfd.h"
 #include "daemon/lib/sys/process.h"
 #include "guard.h"
 #include "ringfence/error.h"

@@ -73,6 +73,7 @@ static bool await_last_unmount(dev_t device, int own_table)
  */
 static void keep_filesystem(struct rf_sync_state *state, const void *search, const char *)
 {
+	static const struct rf_mounts no_mounts;
 	const struct filesystem_search *s = search;
 	const int own_table = open(RF_OWN_MOUNTS, O_RDONLY | O_CLOEXEC);
 	const char *name;
@@ -90,8 +91,7 @@ static void keep_filesystem(struct rf_sync_state *state, const void *search, con
 		close(fd);
 		if (!is_unmounted)
 			return;
-		fd = rf_filesystem_open(&(struct rf_mounts){}, s->device,
-					RF_FILESYSTEM_DETACHED, &device);
+		fd = rf_filesystem_open(&no_mounts, s->device, RF_FILESYSTEM_DETACHED, &device);
 	}
 	rf_sync_note_error(state->error, name, fd == -EIO ? fd : 0);
 }

@@ -89,7 +89,7 @@ static char *read_saved_file(const char *path)
 /* The search needs no parser, so it also finds a command in an invalid file or in a comment. */
 static bool has_command(const char *text)
 {
-	while (text && (text = strcasestr(text, "command"))) {
+	while ((text = strcasestr(text, "command"))) {
 		text += strlen("command");
 		text += strspn(text, " \t");
 		if (*text == '=' || *text == ':')
@@ -107,7 +107,8 @@ int rf_config_restrict_files(char failed[RF_CONFIG_PATH_BYTES])
 	     nullptr, &files);
 	for (size_t i = 0; i < files.gl_pathc; i++) {
 		char *text = read_saved_file(files.gl_pathv[i]);
-		const int rc = has_command(text) ? rf_restrict_readers(files.gl_pathv[i]) : 0;
+		const int rc =
+			text && has_command(text) ? rf_restrict_readers(files.gl_pathv[i]) : 0;
 
 		free(text);
 		if (rc && !first_rc) {

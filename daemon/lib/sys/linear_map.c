@@ -152,7 +152,7 @@ uint64_t rf_map_read_deadline(const char *path)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC);
 	uint64_t deadline_ns = 0, previous_ns;
-	ssize_t bytes;
+	ssize_t bytes = 0;
 
 	if (fd < 0)
 		return errno == ENOENT ? 0 : PAST_NS;

@@ -224,7 +224,7 @@ static pid_t start_closing_map(const char *volume, unsigned n)
 		return 0;
 	pid = rf_fork(NULL);
 	if (!pid)
-		_exit(!!rf_map_close(&map));
+		_exit(rf_map_close(&map) ? 1 : 0);
 	return pid;
 }
 

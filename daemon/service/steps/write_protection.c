@@ -77,7 +77,9 @@ static int open_protection_record(const char *service, const char *path)
 	if (rc < 0)
 		return rc;
 	rc = open(record, O_RDONLY | O_CLOEXEC);
-	return rc < 0 ? -errno : rc;
+	if (rc < 0)
+		return -errno;
+	return rc;
 }
 
 static int set_flags(const char *service, const char *path, bool includes_contents)
@@ -184,7 +186,7 @@ enum rf_step_result rf_mount_points_protect(const struct rf_service *s, bool may
 					    char text[RF_STEP_TEXT_BYTES])
 {
 	enum rf_step_result result = RF_STEP_OK;
-	char later[RF_STEP_TEXT_BYTES];
+	char later[RF_STEP_TEXT_BYTES] = "";
 	const char *directory;
 
 	for (unsigned i = 0; (directory = rf_service_directory(s, i)); i++)
@@ -238,7 +240,8 @@ static enum rf_step_result release_record(const struct rf_service_list *all, con
 		return RF_STEP_OK;
 	}
 	lock = open(record, O_RDONLY | O_CLOEXEC);
-	flock(lock, LOCK_EX);
+	if (lock >= 0)
+		flock(lock, LOCK_EX);
 	rc = *path == '/' ? clear_flags(path) : 0;
 	if (!rc)
 		rf_text_file_remove(record, error);
@@ -289,7 +292,7 @@ enum rf_step_result rf_mount_points_release(const struct rf_service_list *all,
 {
 	enum rf_step_result result =
 		release_covers((struct cover_search){.all = all, .text = text});
-	char later[RF_STEP_TEXT_BYTES];
+	char later[RF_STEP_TEXT_BYTES] = "";
 	glob_t records = {};
 
 	/* The name of a file that is being written ends with a tilde. */

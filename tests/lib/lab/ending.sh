@@ -8,7 +8,7 @@
 # $LAB/at-demote. They append each event to $LAB/events. The event
 # demote fails while $LAB/demote-fails exists, and leaves the mount while $LAB/demote-forgets exists.
 ending_install_hooks() {
-	mkdir -p -m 755 "$LAB/hooks" "$LAB/mnt"
+	mkdir -m 755 "$LAB/hooks" "$LAB/mnt"
 	cat >"$LAB/hooks/10-mount" <<-END
 		#!/bin/sh
 		# ringfence-events: reconcile pre-demote demote

@@ -160,6 +160,7 @@ static void exit_by_interrupt(void)
  */
 int launcher_run(struct launch *l, int signals)
 {
+	const struct rf_child in_cgroup = {.cgroup = l->supervisor_cgroup};
 	int link[2], rc = job_become_subreaper(), status = 0;
 	struct relay relay = {0};
 	pid_t pid = -1;
@@ -167,9 +168,7 @@ int launcher_run(struct launch *l, int signals)
 	l->group = choose_process_group();
 	l->signal_mask = original_mask;
 	if (!rc && !socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, link))
-		pid = rf_fork(l->supervisor_cgroup
-				      ? &(struct rf_child){.cgroup = l->supervisor_cgroup}
-				      : NULL);
+		pid = rf_fork(l->supervisor_cgroup ? &in_cgroup : NULL);
 	if (pid < 0)
 		return fail(RF_EXIT_AGAIN, "%s: Failed to start the command: %s.", l->argv[0],
 			    rf_error_text(rc ? -rc : errno));
