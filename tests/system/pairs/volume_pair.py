@@ -22,6 +22,8 @@ USERS: dict[str, type[VolumeHost]] = {"library": LibraryHost, "run": RunHost, "h
 async def run_events(names: list[str], cluster: VolumeCluster, rng: random.Random) -> None:
     hosts = rng.sample(cluster.hosts, len(cluster.hosts))
     events = plan_events(names, EVENTS, hosts, rng)
+    for host in hosts:  # An edit adds the same LUN, so the final list would depend on the order.
+        host.can_remove_lun &= "device-edit" not in names
     await cluster.start(hosts[0])
     for event in events:
         await event.prepare()
