@@ -57,7 +57,7 @@ does san-a 'gcc -Wall -Werror -I. -o program /mnt/lab/main.c $(pkg-config --cfla
 on san-a "./program; touch released" &
 saved ringfence-hooks.7 hook san-a events
 # shellcheck disable=SC2016
-does san-a '{ echo "#!/bin/sh"; cat events; echo "echo \$1 >>/run/events; false"; } >hook
+does san-a '{ echo "#!/bin/sh"; cat events; echo "echo \$1 >>/run/events; [ \$1 = demote ]"; } >hook
 	install hook /etc/ringfence/hooks.d/10-fails'
 begun ringfence.8 events san-a
 does san-a "[ ! -e released ]"

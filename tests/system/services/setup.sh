@@ -130,7 +130,8 @@ moves() {
 	expect_exit 75 on "$OTHER" ringfence handover "$LAB_VOLUME" --timeout 0
 	# The host must not take the volume even when it has no leader.
 	expect_exit 0 on "$OTHER" systemctl stop ringfenced
-	must 30 "that host refuses to lead" on "$HOST" sh -c 'journalctl -u ringfenced | grep "have not stopped on this host"'
+	must 30 "that host refuses to lead" on "$HOST" sh -c 'journalctl -u ringfenced | grep "cause=leftover"'
+	expect_exit 1 on "$HOST" ringfence is-leader "$LAB_VOLUME"
 	expect_exit 0 on "$OTHER" systemctl start ringfenced
 	runs_on "$OTHER"
 	expect_exit 0 on "$HOST" systemctl stop copy
