@@ -663,8 +663,8 @@ struct rf_core_volume {
 	bool backs_off;
 	const uint8_t *reported; /* For each node ID, the value of the last RF_EV_OBSTACLE. */
 	const uint8_t *cost;     /* For each node ID, the value of the last RF_EV_PLACEMENT. */
-	bool has_no_device;      /* The node does not campaign because of RF_IMPAIRED_DEVICE. */
-	bool has_no_disks;       /* RF_IMPAIRED_DISKS is present. */
+	bool has_no_device, has_no_fence; /* RF_IMPAIRED_DEVICE and RF_IMPAIRED_FENCE. */
+	bool has_no_disks;                /* RF_IMPAIRED_DISKS is present. */
 	/* Why this leader keeps the volume, and the impairment to which that applies. */
 	enum rf_policy_verdict verdict;
 	enum rf_impairment_kind impairment;

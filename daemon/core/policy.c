@@ -241,8 +241,7 @@ static void give_up_volume(struct rf_core *c, struct volume *v, uint32_t to)
 				     c->impaired.alive);
 	}
 	rf_emit_own_decision(c, v, RF_DECISION_IMPAIRED, v->policy.kind, to);
-	if (is_storage_fault(v->policy.kind) &&
-	    !(v->policy.kind == RF_IMPAIRED_DISKS && rf_stop_has_working_devices(c, v)))
+	if (is_storage_fault(v->policy.kind) && !rf_stop_has_working_devices(c, v))
 		rf_leadership_lose(c, v, cause, to);
 	else
 		rf_stop_begin(c, v, cause, to);

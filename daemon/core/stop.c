@@ -27,6 +27,12 @@ static bool has_lost_pool(const struct rf_core *c, const struct volume *v)
 	       (v->impaired.no_device_ns || c->now >= c->cfg.now_ns + c->lease_ns);
 }
 
+bool rf_stop_has_working_devices(const struct rf_core *c, const struct volume *v)
+{
+	return RF_RULE(STOP_LAPSE, v->stop.devices_ns && !v->impaired.no_device_ns &&
+					   c->now - v->stop.devices_ns <= c->suspect_ns);
+}
+
 /*
  * Return true if this node cannot write its caches back (rule STOP_SKIP). lease.c and
  * policy.c handle a volume that has lost its quorum disks. The host of a pool keeps
@@ -39,7 +45,8 @@ static bool has_lost_storage(const struct rf_core *c, const struct volume *v)
 
 	return RF_RULE(STOP_SKIP,
 		       has_lasted(c, v, RF_IMPAIRED_DEVICE) ||
-			       has_lasted(c, v, RF_IMPAIRED_FENCE) ||
+			       (has_lasted(c, v, RF_IMPAIRED_FENCE) &&
+				!rf_stop_has_working_devices(c, v)) ||
 			       (has_lost_pool(c, v) &&
 				(!stall_ns || c->now >= v->lease.deadline_ns + stall_ns)));
 }
@@ -48,12 +55,6 @@ static bool is_target_usable(const struct rf_core *c, const struct volume *v, ui
 {
 	return to &&
 	       rf_obstacles[rf_core_obstacle(c, v->number, to)].effect <= RF_EFFECT_LAST_RESORT;
-}
-
-bool rf_stop_has_working_devices(const struct rf_core *c, const struct volume *v)
-{
-	return RF_RULE(STOP_LAPSE, v->stop.devices_ns && !v->impaired.no_device_ns &&
-					   c->now - v->stop.devices_ns <= c->suspect_ns);
 }
 
 static void note_lapse(const struct rf_core *c, struct volume *v)

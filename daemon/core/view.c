@@ -109,6 +109,7 @@ void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_vol
 		.handed_to = v->role == RF_ROLE_CLOSING ? v->closing.handover_to
 							: v->stop.handover_to,
 		.has_no_device = v->impaired.no_device_ns,
+		.has_no_fence = v->impaired.no_fence_ns,
 		.verdict = v->policy.verdict,
 		.impairment = v->policy.kind,
 		.reported = v->readiness.reported,

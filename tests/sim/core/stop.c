@@ -95,7 +95,7 @@ void stop_probe_devices(struct sim *w, struct host *h)
 		rf_core_volume(rf_node_core(h->node), i, &v);
 		if (v.role != RF_ROLE_ACTIVE ||
 		    w->now < g->work.probed_at + t->heartbeat_ms * RF_MS_NS / 2 ||
-		    (!v.has_no_disks &&
+		    (!v.has_no_disks && !v.has_no_fence &&
 		     host_clock(w, h) + 2 * rf_timing_stop_reserve_ns(t) < v.lease_ns))
 			continue;
 		g->work.probed_at = w->now;
