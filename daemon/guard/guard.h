@@ -29,6 +29,8 @@
 #define RF_GUARD_PATH_BYTES 256u
 /* A guard repeats its greeting at this interval while it works on a request. */
 #define RF_GUARD_HEARTBEAT_S 1
+/* The interval of RF_GUARD_SAVE. */
+#define RF_GUARD_SAVE_NS 250000000ull
 
 /* The first packet to a new guard. It carries the guard's end of the connection. */
 struct rf_guard_identity {
@@ -69,8 +71,9 @@ struct rf_guard_identity {
 /* Marks a struct rf_guard_epoch_request. Its steps run in this order, with WATCH as the third.
  */
 #define RF_GUARD_EPOCH 0x80000000u
-#define RF_GUARD_SAVE \
-	0x8000u /* Write back while the programs run. The guard requests this itself. */
+#define RF_GUARD_SAVE                                                                     \
+	0x8000u /* Write back while the programs run. A guard without a daemon does so by \
+		   itself. */
 #define RF_GUARD_END_EPOCH 0x10000u /* Close the devices, and let the units start again. */
 #define RF_GUARD_THAW 0x20000u
 #define RF_GUARD_PREPARE_STOP 0x40000u /* Hold the units and the filesystems. */

@@ -25,7 +25,6 @@
 #include "ringfence/error.h"
 
 #define ALONE_POLL_MS 100
-#define SAVE_INTERVAL_NS (500 * RF_MS_NS)
 /* Without a daemon, an unsupervised job gets the least default of the isolation timeout. */
 #define ISOLATION_NS (30000 * RF_MS_NS)
 
@@ -371,7 +370,7 @@ static void run_epoch_without_daemon(struct guard *g)
 
 	if (now_ns - g->alone_ns >= 2ull * g->id.lease_ms * RF_MS_NS)
 		exit_guard(g);
-	if (g->is_busy || now_ns - MAX(g->alone_ns, g->saved_ns) < SAVE_INTERVAL_NS ||
+	if (g->is_busy || now_ns - MAX(g->alone_ns, g->saved_ns) < RF_GUARD_SAVE_NS ||
 	    !(*flags & RF_GUARD_OWNS_DEVICES) || *flags & RF_GUARD_ALLOWS_OPENERS)
 		return;
 	g->saved_ns = now_ns;

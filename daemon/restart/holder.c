@@ -563,6 +563,7 @@ static int holder_main(void *holder)
 	sched_setscheduler(0, SCHED_RR, &priority);
 	while (poll(end, 2, -1) <= 0)
 		;
+	rf_holder_show_life();
 	for (uint32_t a = 0; a < s->checkpoint->areas; a++) {
 		const struct rf_core_checkpoint *core =
 			rf_checkpoint_current_core(s->checkpoint, a);

@@ -178,6 +178,17 @@ static void search_if_due(struct rf_volume_stop *s, uint64_t now_ns)
 		s->search_ns = 0;
 }
 
+/*
+ * If the last daemon has died together with its state holder, its programs stop by themselves.
+ * The fence admits their data until another node takes over. A node that joins has no new epoch
+ * in which that data could land.
+ */
+static bool is_saving(const struct rf_volume_stop *s, uint64_t now_ns)
+{
+	return now_ns < s->save_until_ns && rf_stop_volume(s)->role == RF_ROLE_JOINING &&
+	       rf_fencer_is_needed(rf_config_of(rf_stop_volume(s)));
+}
+
 uint64_t rf_cleanup_advance(struct rf_volume_stop *s, uint64_t now_ns)
 {
 	const uint64_t kill_ms = MAX(s->daemon->config.hooks.stop_ms, RF_STOP_MAX_MS);
@@ -195,7 +206,12 @@ uint64_t rf_cleanup_advance(struct rf_volume_stop *s, uint64_t now_ns)
 		s->daemon->stops->ops->kill_clients(s->daemon, s->volume);
 		rf_epoch_guard_notify(s, RF_GUARD_KILL);
 	}
-	if (!(s->done & RF_GUARD_END_EPOCH)) {
+	if (is_saving(s, now_ns)) {
+		if (now_ns >= s->search_ns) {
+			s->search_ns = now_ns + RF_GUARD_SAVE_NS;
+			rf_epoch_guard_request(s, RF_GUARD_SAVE);
+		}
+	} else if (!(s->done & RF_GUARD_END_EPOCH)) {
 		s->search_ns = 0;
 		rf_epoch_guard_request(s, RF_GUARD_END_EPOCH |
 						  (was_stopped ? 0 : get_thaw_step(s)));

@@ -78,9 +78,10 @@ static bool has_work(const struct rf_core_volume *v)
 }
 
 /*
- * Probes the data devices while a renewal is overdue (rule STOP_LAPSE). The first probe waits
- * for a quarter of the lease, so that it cannot overtake the first renewal after a pause or a
- * restart of the daemon. Returns the time of the next call.
+ * Probes the data devices while a renewal is overdue or the fence is unavailable (rules
+ * STOP_LAPSE and STOP_SKIP). The first probe waits for a quarter of the lease, so that it
+ * cannot overtake the first renewal after a pause or a restart of the daemon. Returns the time
+ * of the next call.
  */
 static uint64_t follow_lease(struct rf_volume_stop *s, const struct rf_core_volume *v,
 			     uint64_t now_ns)
@@ -88,8 +89,9 @@ static uint64_t follow_lease(struct rf_volume_stop *s, const struct rf_core_volu
 	const struct rf_timing *t = rf_stop_timing(s);
 	const uint64_t reserve_ns = rf_timing_stop_reserve_ns(t);
 	const bool can_lapse = has_work(v) && !rf_stop_volume(s)->area_state->is_kept;
+	const bool has_fault = v->has_no_disks || v->has_no_fence;
 
-	if (!can_lapse || (!v->has_no_disks && now_ns + 2 * reserve_ns < v->lease_ns)) {
+	if (!can_lapse || (!has_fault && now_ns + 2 * reserve_ns < v->lease_ns)) {
 		s->overdue_ns = 0;
 		return can_lapse ? v->lease_ns - 2 * reserve_ns : UINT64_MAX;
 	}
@@ -97,7 +99,7 @@ static uint64_t follow_lease(struct rf_volume_stop *s, const struct rf_core_volu
 	if (now_ns < s->probe_ns)
 		return s->probe_ns;
 	if (!v->has_no_device &&
-	    (v->has_no_disks || now_ns - s->overdue_ns >= t->lease_ms * RF_MS_NS / 4))
+	    (has_fault || now_ns - s->overdue_ns >= t->lease_ms * RF_MS_NS / 4))
 		rf_epoch_guard_notify(s, RF_GUARD_PROBE);
 	return s->probe_ns = now_ns + MIN(RF_GUARD_CHECK_NS, reserve_ns / 8);
 }
@@ -159,6 +161,9 @@ static void adopt_epoch(struct rf_volume_stop *s, const struct rf_core_volume *v
 		rf_stop_set_step(s, RF_EPOCH_STEP_LEADS);
 	} else if (!s->record.is_clean && v->role != RF_ROLE_CLOSING) {
 		rf_cleanup_begin(s, RF_EPOCH_STEP_CLEANUP);
+		if (s->record.is_watched && !s->record.cause)
+			s->save_until_ns =
+				s->ended_ns + rf_stop_timing(s)->suspect_ms * RF_MS_NS;
 	}
 }
 
@@ -243,8 +248,9 @@ void rf_stop_set_foreign(struct daemon *d, uint32_t volume, bool is_foreign)
 void rf_stop_follow_core(struct daemon *d, uint32_t volume, const struct rf_core_volume *v)
 {
 	struct rf_volume_stop *s = &d->stops->volume[volume];
+	const bool has_fault = v->has_no_disks || v->has_no_fence;
 
-	if (v->role != s->followed_role || (has_work(v) && v->has_no_disks && !s->overdue_ns &&
+	if (v->role != s->followed_role || (has_work(v) && has_fault && !s->overdue_ns &&
 					    !rf_stop_volume(s)->area_state->is_kept))
 		wake_driver(d);
 	s->followed_role = v->role;

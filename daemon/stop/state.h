@@ -61,6 +61,7 @@ struct rf_volume_stop {
 	bool is_demoting, has_clients;
 	int32_t demote_status; /* The result of the last demote hook. */
 	uint64_t ended_ns;
+	uint64_t save_until_ns; /* Until this time, a node that still joins writes back. */
 	uint64_t search_ns, demote_ns; /* The times of the next search and the next hook. */
 	uint32_t search_ms, demote_ms; /* The last delays before them; 0 = none has failed. */
 	uint64_t found_ns; /* The first search that has found something; 0 = none. */

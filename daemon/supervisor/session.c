@@ -10,6 +10,11 @@
 #define REFUSED_RETRY_MS 1000
 /* A daemon that resumes a leadership may take this long to confirm it. */
 #define RESUME_MS 60000
+/*
+ * If the daemon and its state holder have died, nothing has closed the fence. The services then
+ * get this time to stop and unmount before the cut.
+ */
+#define ORPHAN_STOP_MS 3000
 
 static void set_role(struct volume *v, enum leadership role)
 {
@@ -17,6 +22,7 @@ static void set_role(struct volume *v, enum leadership role)
 	if (v->role != role)
 		v->role_ms = rf_boot_ms();
 	v->role = role;
+	v->cut_ms = 0;
 }
 
 /* A supervisor that starts during an orderly stop receives neither BEGIN nor END. */
@@ -106,8 +112,10 @@ void session_maintain(struct volume *v)
 			&v->guard,
 			(struct rf_ctl_request){.verb = RF_CTL_RUN, .node = RF_CTL_RUN_GUARD},
 			v->name, NULL, 0);
-	if ((rc == -ENOENT || rc == -ECONNREFUSED) && v->role != LEAD_NONE)
+	if ((rc == -ENOENT || rc == -ECONNREFUSED) && v->role != LEAD_NONE) {
 		set_role(v, LEAD_NONE);
+		v->cut_ms = v->role_ms + ORPHAN_STOP_MS;
+	}
 	/* A daemon that has not replied at all may hang, and its fence then decides. */
 	if (v->role == LEAD_UNKNOWN && v->is_adopted &&
 	    (v->devices.state == PART_DOWN || has_time_come(v->role_ms + RESUME_MS)) &&

@@ -60,6 +60,7 @@ struct volume {
 	enum leadership role; /* Is never LEAD_RELEASING. */
 	uint64_t epoch;
 	long long role_ms;  /* The time at which `role` has changed. */
+	long long cut_ms;   /* The earliest time of the cut after the end of the leadership. */
 	long long query_ms; /* The time of the next query of the role; 0 = none is needed. */
 	bool is_begun;      /* The guard session has received BEGIN, and has not sent QUIET. */
 	bool is_refused;    /* The refusal of the session has been logged. */

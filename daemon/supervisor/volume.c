@@ -198,7 +198,7 @@ static void end_leadership(struct volume *v)
 		has_addresses |= s->m->addresses.state != PART_DOWN;
 		is_used |= s->m->filesystems.state != PART_DOWN || s->m->stop_ms;
 	}
-	if (has_devices)
+	if (has_devices && (!is_used || has_time_come(v->cut_ms)))
 		start_cut(v);
 	if (v->is_begun && ((!has_addresses && (!is_used || worker_is_idle(&v->cutter))) ||
 			    has_time_come(v->role_ms + RELEASE_MS)))
@@ -237,8 +237,7 @@ void volume_act(struct volume *v)
 
 	if (v->role == LEAD_NONE)
 		end_leadership(v);
-	else
-		enforce_map_deadline(v);
+	enforce_map_deadline(v);
 	if (!v->is_adopted || release_groups(v))
 		return;
 	goal = find_device_goal(v);

@@ -32,7 +32,8 @@ check-pool-pairs: $(pairs_programs)
 
 pairs_users = $(or $(USER_KIND),$(if $(rf_quick)$(PAIRS)$(DRAW),library run hooks service,library))
 pairs_quick = library:quorum-full+writer-hang run:move+stray-writer hooks:lun-full+move \
-	hooks:lun-loss-one+writer-hang hooks:daemon-restart+disk-stall-one service:quorum-full+reload
+	hooks:lun-loss-one+writer-hang hooks:daemon-restart+disk-stall-one service:quorum-full+reload \
+	library:daemon-crash+holder-hang run:fencer-kill+helper-hang
 pairs_draw = $(or $(DRAW),$(if $(rf_quick),$(PAIRS_DRAW)))
 
 .PHONY: check-volume-pairs
