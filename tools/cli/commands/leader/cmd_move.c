@@ -276,7 +276,9 @@ static int judge_start(struct move_plan *p, const struct control_status *s,
 	const bool is_up = !strcmp(state, "up") || !strcmp(state, "stopped");
 	const bool is_retrying = follow_failure(p, s);
 
-	if (is_retrying || !strcmp(state, "moving"))
+	/* A restart of a daemon forgets that the takeover belongs to a move. */
+	if (is_retrying || !strcmp(state, "moving") ||
+	    !strcmp(status_find_value(v->object, "protection_cause")->text, "leader-change"))
 		*settling_ms = rf_boot_ms();
 	if (!is_up &&
 	    rf_boot_ms() - *settling_ms < (*p->failure ? RETURN_MS : VERDICT_SETTLE_MS))
