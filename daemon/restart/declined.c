@@ -49,16 +49,19 @@ void rf_restart_decline(struct volume_state *m)
 						      .volume = m->number}});
 }
 
-bool rf_restart_awaits_declined(struct daemon *d, bool is_due)
+enum rf_role rf_restart_follow_declined(struct daemon *d, bool is_due)
 {
-	bool is_stopping = false;
+	enum rf_role role = RF_ROLE_FOLLOWER;
 
 	for (struct volume_state *m = d->volume_state; m < d->volume_state + d->config.volumes;
 	     m++) {
 		if (is_due && !m->is_declined && m->role == RF_ROLE_RECONCILING &&
 		    !rf_config_of(m)->is_pool)
 			rf_restart_decline(m);
-		is_stopping |= m->is_declined && m->is_stopping;
+		if (m->is_declined && m->is_stopping)
+			role = RF_ROLE_ACTIVE;
+		else if (m->is_declined && m->role == RF_ROLE_CLOSING && role != RF_ROLE_ACTIVE)
+			role = RF_ROLE_CLOSING;
 	}
-	return is_stopping;
+	return role;
 }

@@ -18,9 +18,10 @@ void rf_restart_find_declined(const struct daemon *d, const struct rf_config *ne
 /* Gives up a volume, and keeps this daemon from leading it again. */
 void rf_restart_decline(struct volume_state *m);
 /*
- * Returns true while such a volume is in its orderly stop. With `is_due`, the function first
- * declines each volume whose reconcile hook still runs (rule RESUME_ACTIVE).
+ * Returns RF_ROLE_ACTIVE while such a volume is in its orderly stop, then RF_ROLE_CLOSING while
+ * one closes, and then RF_ROLE_FOLLOWER. With `is_due`, the function first declines each volume
+ * whose reconcile hook still runs (rule RESUME_ACTIVE).
  */
-bool rf_restart_awaits_declined(struct daemon *d, bool is_due);
+enum rf_role rf_restart_follow_declined(struct daemon *d, bool is_due);
 
 #endif

@@ -50,7 +50,7 @@ static struct {
 	struct rf_handoff handoff;
 	struct rf_timer exit_timer, holder_timer;
 	int holder_fd; /* The connection to the previous state holder, or -1 after its exit. */
-	uint64_t exit_deadline_ns, idle_timeout_ns, new_area_id;
+	uint64_t exit_deadline_ns, closing_deadline_ns, idle_timeout_ns, new_area_id;
 	/* True after SIGUSR2 has asked the daemon to exit for a restart without a failover. */
 	bool is_requested;
 	/*
@@ -447,6 +447,23 @@ static bool is_area_quiescent(const struct area_state *p)
 }
 
 /*
+ * Each step of an orderly stop has a limit of its own. The closing gets as long as in a
+ * shutdown, because no later daemon can drain a fence with the old settings.
+ */
+static bool awaits_declined_volumes(struct daemon *d, uint64_t now_ns)
+{
+	enum rf_role role;
+
+	if (!restart_state.is_requested || d->leaving)
+		return false;
+	role = rf_restart_follow_declined(d, now_ns >= restart_state.exit_deadline_ns);
+	if (role != RF_ROLE_CLOSING || !restart_state.closing_deadline_ns)
+		restart_state.closing_deadline_ns =
+			now_ns + rf_shutdown_timeout_ms(d) * RF_MS_NS;
+	return role != RF_ROLE_FOLLOWER && now_ns < restart_state.closing_deadline_ns;
+}
+
+/*
  * Exits for a restart when the daemon is idle or the wait has timed out. The next daemon
  * recovers any unfinished operation as it would after a crash.
  */
@@ -455,9 +472,7 @@ static void on_restart_exit_timer(struct rf_timer *t, uint64_t now_ns)
 	struct daemon *d = t->owner;
 	bool is_quiescent = rf_log_is_idle(), is_shutting_down = false;
 
-	/* Each step of an orderly stop has a limit of its own. */
-	if (restart_state.is_requested && !d->leaving &&
-	    rf_restart_awaits_declined(d, now_ns >= restart_state.exit_deadline_ns)) {
+	if (awaits_declined_volumes(d, now_ns)) {
 		restart_state.exit_deadline_ns = now_ns + restart_state.idle_timeout_ns;
 		rf_sd_notify_extend_timeout(rf_shutdown_timeout_ms(d));
 		rf_loop_set_timer(d->loop, t, now_ns + STOP_POLL_NS);
