@@ -89,7 +89,10 @@ class Ledger:
         for line in os.read(self.reader, 1 << 16).decode().splitlines():
             node, kind, number, event, block = line.split()
             epoch = self.epochs[int(number)]
-            if event in ("synced", "unsynced"):
+            if event == "unsynced" and epoch is not self.newest:
+                # A writer that has hung through the end of its epoch. Point 1 forbids these writes to land.
+                self.note(f"host{node}: the writer ({kind}) of epoch {number}: cached block {block} too late")
+            elif event in ("synced", "unsynced"):
                 (epoch.synced if event == "synced" else epoch.unsynced).add(int(block))
             elif event != "failed":
                 self.note(f"host{node}: the writer ({kind}) of epoch {number}: {event}")
