@@ -25,7 +25,8 @@
 #include "daemon/lib/sys/sysfs.h"
 #include "loops.h"
 
-#define QUERY_TIMEOUT_MS 3000
+/* A stop may have only a few seconds. Without an answer, the path of the file decides. */
+#define QUERY_TIMEOUT_MS 500
 #define STALL_MS 250
 
 struct loop_reply {
