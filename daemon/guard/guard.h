@@ -200,6 +200,8 @@ struct rf_guard_epoch {
 	long long reported_ms;    /* The time of the last RF_GUARD_PROGRESS. */
 	_Atomic uint64_t kill_ns; /* The first thread writes this member. */
 	_Atomic bool is_probing;  /* A third thread runs, and owns `probe`. */
+	bool has_thaw;
+	int thaw[2]; /* A pipe whose writers are the processes of the last repeated thaw. */
 	struct rf_guard_epoch_request probe;
 };
 
@@ -207,8 +209,8 @@ struct rf_guard_epoch {
 void rf_guard_epoch_serve(struct rf_guard_epoch *epoch,
 			  const struct rf_guard_epoch_request *request,
 			  struct rf_guard_reply *reply);
-/* Begin to thaw the filesystems on the volume. */
-void rf_guard_epoch_thaw(const struct rf_guard_epoch *epoch,
+/* Begin to thaw the filesystems on the volume, unless the last such thaw still runs. */
+void rf_guard_epoch_thaw(struct rf_guard_epoch *epoch,
 			 const struct rf_guard_epoch_request *request);
 /* Begin a probe, unless the last one still waits for a device. */
 void rf_guard_epoch_probe(struct rf_guard_epoch *epoch,

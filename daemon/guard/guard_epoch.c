@@ -2,6 +2,8 @@
 /* Performs the steps of an epoch that can block, in the second thread of its guard. */
 #include <argz.h>
 #include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -49,7 +51,8 @@ static void report_progress(void *epoch, const char *awaited)
 	(void)!write(e->reports, &r, sizeof(r));
 }
 
-void rf_guard_epoch_thaw(const struct rf_guard_epoch *e, const struct rf_guard_epoch_request *q)
+static void thaw_storage(const struct rf_guard_epoch *e, const struct rf_guard_epoch_request *q,
+			 int witness)
 {
 	const struct rf_volume_storage storage = describe_storage(e, q);
 	struct rf_volume_devices list;
@@ -59,8 +62,22 @@ void rf_guard_epoch_thaw(const struct rf_guard_epoch *e, const struct rf_guard_e
 	(void)rf_volume_list_devices(&storage, &list);
 	for (size_t n = argz_count(list.paths, list.bytes) - list.doubtful; n; n--)
 		bytes += strlen(list.paths + bytes) + 1;
-	rf_stack_thaw(list.paths, bytes);
+	rf_stack_thaw(list.paths, bytes, witness);
 	free(list.paths);
+}
+
+/* A thaw waits for hung storage, so its repetitions would otherwise accumulate. */
+void rf_guard_epoch_thaw(struct rf_guard_epoch *e, const struct rf_guard_epoch_request *q)
+{
+	if (e->has_thaw && !poll(&(struct pollfd){.fd = e->thaw[0]}, 1, 0))
+		return;
+	if (e->has_thaw)
+		close(e->thaw[0]);
+	e->has_thaw = !pipe2(e->thaw, O_CLOEXEC);
+	if (!e->has_thaw)
+		return;
+	thaw_storage(e, q, e->thaw[1]);
+	close(e->thaw[1]);
 }
 
 static void end_epoch_work(struct rf_guard_epoch *e)
@@ -137,7 +154,7 @@ static void write_back_and_unmount(struct rf_guard_epoch *e,
 
 	/* A script may have frozen its filesystem. The thaw would delay a service's unmount. */
 	if (e->watch.devices && !rf_writeback_has_service(e->volume))
-		rf_guard_epoch_thaw(e, q);
+		thaw_storage(e, q, -1);
 	writeback.warning = warning;
 	is_written = rf_volume_write_back(&storage, writeback, r->text);
 	/* A process that kept a filesystem busy may have written until it was killed. */
@@ -214,7 +231,7 @@ void rf_guard_epoch_serve(struct rf_guard_epoch *e, const struct rf_guard_epoch_
 	else if (q->epoch != e->epoch)
 		begin_epoch_work(e, q);
 	if (q->flags & RF_GUARD_THAW)
-		rf_guard_epoch_thaw(e, q);
+		thaw_storage(e, q, -1);
 	if (q->flags & RF_GUARD_WATCH)
 		watch_devices(e, q, r);
 	if (q->flags & RF_GUARD_PREPARE_STOP)

@@ -74,6 +74,6 @@ int main(int argc, char **argv)
 		return rf_users_find_leftover(argv[2], bytes, text) && puts(text) >= 0;
 	if (strcmp(argv[1], "thaw") != 0)
 		return 2;
-	rf_stack_thaw(argv[2], bytes);
+	rf_stack_thaw(argv[2], bytes, -1);
 	return 0;
 }

@@ -45,10 +45,11 @@ static int thaw_device(const struct rf_stack_device *device, void *mounts)
 	_exit(rc != 0);
 }
 
-void rf_stack_thaw(const char *devices, size_t devices_bytes)
+void rf_stack_thaw(const char *devices, size_t devices_bytes, int witness)
 {
-	const pid_t pid =
-		devices_bytes ? rf_fork(&(struct rf_child){.closes_other_fds = true}) : -1;
+	const struct rf_child child = {.fds = {{witness}, witness >= 0},
+				       .closes_other_fds = true};
+	const pid_t pid = devices_bytes ? rf_fork(&child) : -1;
 
 	if (pid > 0)
 		waitpid(pid, NULL, 0);

@@ -12,7 +12,8 @@
  * Thaws every filesystem on the stacks of the devices in an argz(3) vector, in all mount
  * namespaces. Other processes do the work, and the caller neither waits for them nor reaps
  * them. The call may be repeated, for example if a program freezes the filesystem again.
+ * Those processes keep the descriptor `witness` open, unless it is -1.
  */
-void rf_stack_thaw(const char *devices, size_t devices_bytes);
+void rf_stack_thaw(const char *devices, size_t devices_bytes, int witness);
 
 #endif
