@@ -15,6 +15,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/dm-ioctl.h>
+#include <linux/fs.h>
 #include <linux/loop.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -73,6 +74,9 @@ static int set_offset(unsigned long long offset)
 
 	info.lo_offset = offset;
 	if (!error && syscall(SYS_ioctl, fd, LOOP_SET_STATUS64, &info))
+		error = errno;
+	/* A new map has no page cache, but blkid(8) of another lab may have filled this one. */
+	if (!error && !offset && syscall(SYS_ioctl, fd, BLKFLSBUF, 0))
 		error = errno;
 	close(fd);
 	return error;

@@ -200,6 +200,9 @@ class Lun:
             complete()
 
     def write(self, nexus: int, write: Write, reply: Reply) -> None:
+        if write.offset + len(write.data) > len(self.medium):  # The substitute of a map has been closed meanwhile.
+            reply(errno.EINVAL, b"")
+            return
         now, stalls = read_clock(), write.node in self.stalling_nodes
         lands_at = now + STALL_US if stalls else max(now, self.busy_until) + self.write_us
         index = self.model.lun_start_write(self.target, nexus, lands_at, stalls)
