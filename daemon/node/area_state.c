@@ -52,8 +52,8 @@ static void dispatch_capabilities(struct volume_state *m)
 	e.can.has_cache = m->has_cache;
 	e.can.is_failing = (m->fence_unavailable && m->fence_error[0]) ||
 			   m->device_missing[0] || rf_unsafe_is_refused(m);
-	e.can.abstains = m->abstains || m->is_declined || *m->leftover || m->group.blocked_by ||
-			 m->fence_unavailable || e.can.is_failing ||
+	e.can.abstains = m->abstains || m->is_declined || m->is_unclean ||
+			 m->group.blocked_by || m->fence_unavailable || e.can.is_failing ||
 			 (!m->own_lease && m->area_state->has_old_sessions);
 	rf_area_dispatch(m->area_state, &e);
 }

@@ -253,6 +253,8 @@ struct volume_state {
 	const char *no_handover_reason;
 	/* What is left of the last epoch and keeps this node from leading, or "". */
 	char leftover[RF_CTL_TROUBLE_BYTES];
+	bool is_unclean; /* The cleanup has found a user or has failed, even if that is no fault
+			    yet. */
 	struct rf_group_link group;
 	/* Describes a failed service on this leader, or is empty. */
 	char service_fault[RF_CTL_TROUBLE_BYTES];

@@ -25,7 +25,7 @@ static bool owns_volume(const struct rf_core_volume *v)
 
 static bool can_campaign_for(const struct volume_state *m, const struct rf_core_volume *v)
 {
-	return !m->abstains && !m->is_declined && !*m->leftover && !m->fence_unavailable &&
+	return !m->abstains && !m->is_declined && !m->is_unclean && !m->fence_unavailable &&
 	       !m->device_missing[0] && !v->backs_off && !v->has_no_device &&
 	       !rf_unsafe_is_refused(m);
 }

@@ -76,6 +76,16 @@ void rf_cleanup_on_demoted(struct rf_volume_stop *s, int32_t status)
 	rf_stop_wake(s);
 }
 
+/* A campaign would fail in its reconcile step, and the next one would then be delayed. */
+static void set_unclean(const struct rf_volume_stop *s, bool is_unclean)
+{
+	if (rf_stop_volume(s)->is_unclean == is_unclean)
+		return;
+	rf_stop_volume(s)->is_unclean = is_unclean;
+	if (s->daemon->stops->ops->on_unclean)
+		s->daemon->stops->ops->on_unclean(s->daemon, s->volume);
+}
+
 void rf_cleanup_on_search(struct rf_volume_stop *s, const struct rf_guard_reply *r)
 {
 	snprintf(s->found, sizeof(s->found), "%s", r->error ? r->text : "");
@@ -84,6 +94,9 @@ void rf_cleanup_on_search(struct rf_volume_stop *s, const struct rf_guard_reply 
 	s->done &= ~RF_GUARD_FIND_LEFTOVER;
 	s->found_ns = s->found_ns ?: rf_loop_clock_ns();
 	s->search_ns = back_off(&s->search_ms, SEARCH_MIN_MS, SEARCH_MAX_MS);
+	/* The devices of a service disappear just after its release. */
+	if (s->search_ms > 2 * SEARCH_MIN_MS)
+		set_unclean(s, true);
 }
 
 static void set_leftover(struct rf_volume_stop *s, const char *text)
@@ -95,8 +108,7 @@ static void set_leftover(struct rf_volume_stop *s, const char *text)
 	s->record.has_leftover = *text;
 	if (has_changed || s->record.is_clean)
 		rf_epoch_record_save(s);
-	if (has_changed && s->daemon->stops->ops->on_leftover)
-		s->daemon->stops->ops->on_leftover(s->daemon, s->volume);
+	set_unclean(s, *text);
 }
 
 static void describe_demote_failure(char *text, size_t bytes, int32_t status)

@@ -220,7 +220,7 @@ int rf_stop_attach(struct daemon *d, int (*run_reconcile)(struct daemon *d, uint
 					       .stop_clients = request_client_stop,
 					       .kill_clients = kill_control_clients,
 					       .on_progress = report_stop_to_core,
-					       .on_leftover = report_leftover_to_core,
+					       .on_unclean = report_leftover_to_core,
 					       .on_devices_work = report_working_devices};
 	const int fd = rf_stop_open(d, &ops);
 

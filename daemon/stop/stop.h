@@ -30,8 +30,8 @@ struct rf_stop_ops {
 	/* The orderly stop has advanced, or is complete. */
 	void (*on_progress)(struct daemon *daemon, uint32_t volume, uint64_t epoch,
 			    bool is_done);
-	/* These callbacks are optional. The first reports a change of volume_state.leftover. */
-	void (*on_leftover)(struct daemon *daemon, uint32_t volume);
+	/* These callbacks are optional. The first follows volume_state.is_unclean. */
+	void (*on_unclean)(struct daemon *daemon, uint32_t volume);
 	void (*on_devices_work)(struct daemon *daemon, uint32_t volume);
 };
 
