@@ -62,7 +62,7 @@ static enum rf_obstacle find_volume_obstacle(const struct volume_state *m,
 		return find_service_obstacle(m);
 	if (rf_unsafe_is_refused(m) && m->role != RF_ROLE_ACTIVE)
 		return RF_OBSTACLE_UNSAFE_FENCE;
-	if (*m->leftover && m->role != RF_ROLE_ACTIVE)
+	if (m->is_unclean && m->role != RF_ROLE_ACTIVE)
 		return RF_OBSTACLE_STILL_STOPPING;
 	rf_volume_core_view(m, &v);
 	return v.backs_off ? RF_OBSTACLE_BACKOFF : RF_OBSTACLE_NONE;
