@@ -21,9 +21,9 @@ while [ "$(epoch)" -lt $((old + 5)) ]; do
 	must 10 "the next one writes" lab_wrote_since "$mark"
 	must 5 "a leader" lab_find_leader
 done
-served=$(sed -n 's/^rf-served-1 \([0-9]*\) .*/\1/p' "$LAB"/target/*.served)
 
 for i in 1 2 3; do lab_kill_with_holder $i; done
+served=$(sed -n 's/^rf-served-1 \([0-9]*\) .*/\1/p' "$LAB"/target/*.served)
 rm "$LAB"/epochs-*
 dd if="$LAB/copy" of="$LAB_AREA" bs=1M oflag=direct conv=notrunc status=none
 lab_nodes 1 2 3
