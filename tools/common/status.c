@@ -110,6 +110,7 @@ static void copy_uuid(uint8_t to[RF_UUID_BYTES], const struct status_object *o, 
 static void decode_daemon(struct status_daemon *d, const struct status_object *o)
 {
 	d->pid = (uint32_t)get_number(o, "pid");
+	d->uptime_ms = (long long)get_number(o, "uptime_ms");
 	d->loop_delay_max_us = (uint32_t)get_number(o, "loop_delay_max_us");
 	d->watchdog = (uint32_t)get_number(o, "watchdog");
 	d->paused_unix_ns = get_number(o, "paused_unix_ms") * MS_NS;

@@ -20,6 +20,7 @@ struct status_object {
 
 struct status_daemon {
 	uint32_t pid, loop_delay_max_us;
+	long long uptime_ms;
 	char release[32];
 	uint64_t paused_unix_ns, drained_unix_ns, log_lost;
 	bool memory_locked, realtime, threads;

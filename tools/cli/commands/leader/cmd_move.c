@@ -55,6 +55,7 @@ struct move_plan {
 	struct status_volume volume;
 	char services[256]; /* Lists all services that move, or describes the volume's users. */
 	struct move_host from, to;
+	long long start_ms;
 	enum { STOP_UNKNOWN, STOP_CLEAN, STOP_UNCLEAN } stop_result;
 	bool is_verified; /* The command has seen the services run. */
 	bool is_stopped;  /* All services are stopped on purpose. */
@@ -264,6 +265,18 @@ static int await_next_leader(struct move_plan *p)
 		p->from.name, p->volume.name, row.owner_host, p->to.name);
 }
 
+/* Such a daemon has no report of the leader yet, and takes it for active. */
+static bool has_just_restarted(const struct move_plan *p)
+{
+	struct control_status s = {0};
+	const bool is_new = !control_get_status_quiet(&s) && s.daemon.pid &&
+			    s.daemon.uptime_ms < VERDICT_SETTLE_MS &&
+			    s.daemon.uptime_ms < rf_boot_ms() - p->start_ms;
+
+	control_status_free(&s);
+	return is_new;
+}
+
 /*
  * Interprets the verdict on the volume, which was last changing at `*settling_ms`. After a
  * failed start, the wait follows the services back. Returns an exit code, or -1 to continue.
@@ -280,6 +293,8 @@ static int judge_start(struct move_plan *p, const struct control_status *s,
 	if (is_retrying || !strcmp(state, "moving") ||
 	    !strcmp(status_find_value(v->object, "protection_cause")->text, "leader-change"))
 		*settling_ms = rf_boot_ms();
+	if (is_up && v->role != RF_ROLE_ACTIVE && has_just_restarted(p))
+		return -1;
 	if (!is_up &&
 	    rf_boot_ms() - *settling_ms < (*p->failure ? RETURN_MS : VERDICT_SETTLE_MS))
 		return -1;
@@ -355,9 +370,9 @@ static void print_move_result(const struct move_plan *p, long long took_ms)
 
 static int execute_move(struct move_plan *p)
 {
-	const long long start_ms = rf_boot_ms();
 	int rc;
 
+	p->start_ms = rf_boot_ms();
 	if (!step)
 		note("Stopping %s on %s.", p->services, p->from.name);
 	service_request_note(p->volume.name, RF_ACTION_MOVE, reason);
@@ -367,7 +382,7 @@ static int execute_move(struct move_plan *p)
 		rc = await_start(p);
 	}
 	if (!rc)
-		print_move_result(p, rf_boot_ms() - start_ms);
+		print_move_result(p, rf_boot_ms() - p->start_ms);
 	if (!rc && !step)
 		service_await_verdict(p->volume.name);
 	return rc;
