@@ -13,7 +13,7 @@ lab_path 2
 lab_start_pool 1 2
 
 hold_lock 2 unlimited --isolation-timeout 0
-unlimited=$WORKER
+unlimited=$WORKER unlimited_holder=$HOLDER
 hold_lock 1 default --kill-after 100ms
 default=$HOLDER default_worker=$WORKER
 hold_lock 1 short --isolation-timeout 1500ms --kill-after 100ms
@@ -40,6 +40,9 @@ expect "the command without a limit runs" lab_is_running "$unlimited"
 kill -CONT "${LAB_DAEMON[2]}"
 lab_path_resume 1
 lab_path_resume 2
+# Without a limit, its supervisor would outlast the test and wait for the next daemon.
+kill -KILL "$unlimited"
+must 60 "the command without a limit ends" lab_has_exited "$unlimited_holder"
 
 say "A daemon that hangs stops a command with a limit."
 hold_lock 2 hung --wait --isolation-timeout 500ms --kill-after 100ms
