@@ -209,27 +209,30 @@ static int refresh_service_devices(const struct list_change *c)
 		    has_reply ? reply.text : "The supervisor does not respond.");
 }
 
-/* Returns the epoch in which this host leads the volume, or 0. */
-static uint64_t get_own_epoch(const struct list_change *c)
+/* Stores the epoch of this host that the change will end, or 0. Returns an exit code. */
+static int find_ending_epoch(const struct list_change *c, uint64_t *epoch)
 {
 	struct status_volume v;
+	int rc;
 
-	return !c->v->is_pool && !control_get_volume_quiet(c->v->name, &v) &&
-			       v.role == RF_ROLE_ACTIVE
-		       ? v.epoch
-		       : 0;
+	*epoch = 0;
+	if (!c->has_changed || !devices_change_ends_epoch(c->v, c->edit.sets_numbering) ||
+	    !install_is_daemon_running())
+		return 0;
+	rc = control_get_volume(c->v->name, &v);
+	if (!rc && v.role == RF_ROLE_ACTIVE)
+		*epoch = v.epoch;
+	return rc;
 }
 
-/* Waits for the orderly stop if the change ends that epoch, and reports a failure. */
+/* Waits for the orderly stop of that epoch, and reports a failure. */
 static int check_stop(const struct list_change *c, uint64_t epoch)
 {
 	char text[RF_CTL_TEXT_BYTES] = "";
 	struct rf_ctl_request request;
 	int rc;
 
-	if (!epoch || !c->has_changed ||
-	    !devices_change_ends_epoch(c->v, c->edit.sets_numbering) ||
-	    control_init_request(&request, RF_CTL_MOVE, c->v->name))
+	if (!epoch || control_init_request(&request, RF_CTL_MOVE, c->v->name))
 		return 0;
 	request.node = disk_config()->node;
 	request.epoch = epoch;
@@ -245,9 +248,9 @@ static int check_stop(const struct list_change *c, uint64_t epoch)
 
 static int switch_list(const struct list_change *c, const struct device_request *r)
 {
-	const uint64_t epoch = install_is_daemon_running() ? get_own_epoch(c) : 0;
 	bool is_applied = false;
-	int rc = config_edit_list(disk_config(), &c->edit);
+	uint64_t epoch;
+	int rc = find_ending_epoch(c, &epoch) ?: config_edit_list(disk_config(), &c->edit);
 
 	if (rc)
 		return rc;
