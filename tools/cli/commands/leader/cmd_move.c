@@ -265,13 +265,16 @@ static int await_next_leader(struct move_plan *p)
 		p->from.name, p->volume.name, row.owner_host, p->to.name);
 }
 
-/* Such a daemon has no report of the leader yet, and takes it for active. */
+/*
+ * Returns true if the daemon has restarted a moment ago, or does not reply. Until it receives a
+ * report from the leader, a new daemon shows that leader as active.
+ */
 static bool has_just_restarted(const struct move_plan *p)
 {
 	struct control_status s = {0};
-	const bool is_new = !control_get_status_quiet(&s) && s.daemon.pid &&
-			    s.daemon.uptime_ms < VERDICT_SETTLE_MS &&
-			    s.daemon.uptime_ms < rf_boot_ms() - p->start_ms;
+	const bool is_new = control_get_status_quiet(&s) ||
+			    (s.daemon.uptime_ms < VERDICT_SETTLE_MS &&
+			     s.daemon.uptime_ms < rf_boot_ms() - p->start_ms);
 
 	control_status_free(&s);
 	return is_new;
