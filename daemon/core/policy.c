@@ -241,6 +241,7 @@ static void give_up_volume(struct rf_core *c, struct volume *v, uint32_t to)
 				     c->impaired.alive);
 	}
 	rf_emit_own_decision(c, v, RF_DECISION_IMPAIRED, v->policy.kind, to);
+	/* A working data device permits the orderly stop (rules STOP_LAPSE and STOP_SKIP). */
 	if (is_storage_fault(v->policy.kind) && !rf_stop_has_working_devices(c, v))
 		rf_leadership_lose(c, v, cause, to);
 	else

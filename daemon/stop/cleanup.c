@@ -76,7 +76,10 @@ void rf_cleanup_on_demoted(struct rf_volume_stop *s, int32_t status)
 	rf_stop_wake(s);
 }
 
-/* A campaign would fail in its reconcile step, and the next one would then be delayed. */
+/*
+ * Keeps this node from campaigning (rule END_CLEAN). Its reconcile step would fail, which
+ * delays the next campaign.
+ */
 static void set_unclean(const struct rf_volume_stop *s, bool is_unclean)
 {
 	if (rf_stop_volume(s)->is_unclean == is_unclean)
@@ -193,7 +196,7 @@ static void search_if_due(struct rf_volume_stop *s, uint64_t now_ns)
 /*
  * If the last daemon has died together with its state holder, its programs stop by themselves.
  * The fence admits their data until another node takes over. A node that joins has no new epoch
- * in which that data could land.
+ * in which that data could land (rule END_CLEAN).
  */
 static bool is_saving(const struct rf_volume_stop *s, uint64_t now_ns)
 {
