@@ -104,7 +104,7 @@ must 20 "the standby is ready" lab_has_heard "$LAB_LEADER" $((3 - LAB_LEADER))
 check_cut_before_next_leader hand_over
 check_cut_before_next_leader replace_fencer_and_hang_daemon
 
-say "a step closes the map without the daemon and the fencer"
+say "The supervisor closes the map while the daemon and the fencer hang."
 start_device
 must 10 "the fencer runs" find_fencer
 lab_suspend_process "$FENCER"

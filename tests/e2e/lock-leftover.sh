@@ -128,7 +128,7 @@ for command in "mount $lun $LAB/mnt; cd $LAB/mnt; touch $LAB/second.runs; read l
 	end_job second "$JOB" 0
 done
 
-say "A later job that enters a mount does not take it over."
+say "A mount keeps the lock of its job, although a later job has its working directory there."
 start_job first "mount $lun $LAB/mnt"
 first=$JOB
 start_job second "cd $LAB/mnt"
@@ -139,7 +139,7 @@ expect_held first
 umount "$LAB/mnt"
 expect_free first
 
-say "A new mount is not older because the device had another one when the job started."
+say "A job that unmounts a device and mounts it again has left a new mount."
 mount "$lun" "$LAB/mnt"
 expect_exit 74 "${lock[@]}" pool0 first -c "umount $LAB/mnt && mount $lun $LAB/mnt"
 expect_held first
